@@ -55,7 +55,7 @@ TEST_PACKAGES = $(filter-out $(SCENARIO_FOLDERS:%=andon/%) $(SCENARIO_FOLDERS:%=
 TAGGED_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow\b' cmd internal packaging test)
 LONG_FILES := test/outside/% test/bench/% packaging/% internal/domain/% internal/gateway/% internal/lib/sensitive/% \
 	cmd/andon/soak_% cmd/andon/crash_% cmd/andon/notices_% cmd/andon/related_% cmd/andon/replacement%
-CLUSTER_FILES := $(addprefix internal/app/,cluster% podhistories% stopsfaults% ordinary% promise/%)
+CLUSTER_FILES := $(addprefix internal/app/,cluster% podhistories% stopsfaults% ordinary%)
 WAREHOUSE := internal/domain/record/warehouse
 CLICKHOUSE_FILES = $(filter-out $(WAREHOUSE)/bench%,$(filter $(WAREHOUSE)/%,$(TAGGED_FILES)))
 BROWSER_FILES = $(filter-out $(CLUSTER_FILES),$(filter internal/app/%,$(TAGGED_FILES)))
@@ -107,8 +107,7 @@ test-race: ## the race detector on a whole gateway, the control plane's core and
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(RACE_PACKAGES))" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(RUN_ONLY)
 
-# With empty caches, compiling every earlier release can take most of an hour.
-test-slow: ## real processes and clusters, ClickHouse, the npm SDKs and earlier releases; option: ONLY=Cluster
+test-slow: ## real processes and clusters, ClickHouse, the npm SDKs and the upgrade from the latest release; option: ONLY=Cluster
 	@WANT="$(NODE) $(DB) $(POOLER) $(PIP)" $(call test_files,$(SLOW_FILES)) -timeout 90m
 
 # One test downloads the newest SDKs. Go's test cache does not see them, so it is turned off.

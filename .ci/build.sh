@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds bin/andon and bin/andon-verify, and says what it is doing while that takes long.
+# Builds andon and andon-verify in bin, and says what it is doing while that takes long.
 set -u
 GO=${GO:-go}
 if ! command -v "$GO" >/dev/null 2>&1; then

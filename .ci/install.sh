@@ -10,5 +10,5 @@ for program in andon andon-verify; do
 	cp "bin/$program" "$to/bin/$program.new"
 	mv -f "$to/bin/$program.new" "$to/bin/$program" # a running program cannot be overwritten
 done
-bin/andon manual "$to/share"
+bin/andon config manual "$to/share"
 echo "installed andon and andon-verify in $to/bin: $(bin/andon --version)"

@@ -34,7 +34,6 @@ type Agent struct {
 	Tools      []order.ToolTotal `json:"tools"`               // the tools that these steps called, those with matches first
 	Incomplete int64             `json:"incomplete,omitzero"` // steps with tool calls that tools lacks
 
-	// Gateways of release 0.4 do not count these.
 	Tokens int64             `json:"tokens,omitzero"` // input and output tokens of these steps
 	Checks int64             `json:"checks,omitzero"` // prompts and tool calls that hooks asked about
 	Rules  []order.RuleTotal `json:"rules,omitempty"` // the built-in rules that its tool calls matched, and what Andon did about them
@@ -42,7 +41,7 @@ type Agent struct {
 	LastMatch time.Time `json:"last_match,omitzero"` // when its client last received a call that matched built-in patterns and that no operator had allowed, to the minute
 	Patterns  []string  `json:"patterns,omitempty"`  // the sets of patterns that such calls matched
 
-	MatchedRules []string `json:"matched_rules,omitempty"` // the rules that such calls matched; gateways of release 0.4 report none
+	MatchedRules []string `json:"matched_rules,omitempty"` // the rules that such calls matched
 }
 
 // CountCalls returns how many tool calls the session has made, and how many of them matched built-in patterns.
@@ -89,8 +88,7 @@ func CanHoldTool(name string) bool {
 	return isWhole && name != "" && name == strings.TrimSpace(name) && !strings.ContainsFunc(name, words.Misleads)
 }
 
-// StopScope returns the scope of a stop of the session. A derived ID belongs to one API key, and naming that key
-// keeps the substitute for older gateways narrow.
+// StopScope returns the scope of a stop of the session. A derived ID belongs to one API key.
 func (a *Agent) StopScope() correction.Scope {
 	scope := correction.Scope{Sessions: []string{a.ID}}
 	if a.Key != "" && correction.IsDerivedSession(a.ID) {

@@ -11,13 +11,13 @@ import (
 
 // HasOnlyChecks reports whether Andon knows the session only from its hooks. Its steps and spend are then unknown.
 func (a *Agent) HasOnlyChecks() bool {
-	return a.Steps == 0 && (a.Checks > 0 || len(a.Tools) > 0) // Older gateways do not count checks.
+	return a.Steps == 0 && (a.Checks > 0 || len(a.Tools) > 0)
 }
 
 // HasOnlyTokens reports whether the session has used tokens, but no price is known for any of its steps.
 func (a *Agent) HasOnlyTokens() bool { return a.Spend == 0 && a.Unpriced > 0 && a.Tokens > 0 }
 
-// ListRules names the rules that the session's calls have matched, or their sets if only older gateways recorded them.
+// ListRules names the rules that the session's calls have matched, or their sets if an early release recorded them.
 func (a *Agent) ListRules() []string {
 	var names order.MatchNames
 	for _, rule := range a.Rules {

@@ -22,7 +22,7 @@ const (
 	DoubtGatewayUnconfirmed DoubtCode = "gateway_unconfirmed"  // A gateway has not confirmed the correction, or is disconnected.
 	DoubtObserving          DoubtCode = "observing"            // A gateway or its Envoy only observes.
 	DoubtEndpointGap        DoubtCode = "endpoint_gap"         // An endpoint cannot enforce the correction as it is written.
-	DoubtOlderGateway       DoubtCode = "older_gateway"        // A gateway's release cannot enforce it as it is written.
+	DoubtOlderGateway       DoubtCode = "older_gateway"        // A registered gateway has a lower protocol than the control plane.
 	DoubtCountsLost         DoubtCode = "counts_lost"          // A limit has lost some of what it had counted.
 	DoubtNotProbed          DoubtCode = "not_probed"           // Neither a probe nor a real request has shown the effect somewhere.
 	DoubtGatewaySetup       DoubtCode = "gateway_setup"        // A gateway lacks a model, a price, a version or a detector.
@@ -52,7 +52,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtGatewayUnconfirmed: "not every gateway has confirmed it",
 	DoubtObserving:          "a gateway only observes requests",
 	DoubtEndpointGap:        "an endpoint cannot enforce it as it is written",
-	DoubtOlderGateway:       "an older gateway cannot enforce it as it is written",
+	DoubtOlderGateway:       "a gateway runs an older release",
 	DoubtCountsLost:         "some of its counts were lost",
 	DoubtNotProbed:          "no request has shown its effect on every endpoint",
 	DoubtGatewaySetup:       "a gateway's configuration does not support it",

@@ -73,7 +73,8 @@ type Point struct {
 	Live        int64     `json:"live"`                                   // number of running requests
 	Stale       bool      `json:"self_stale,omitempty"`                   // the gateway reports that its lease has run out
 	Version     string    `json:"version,omitempty"`
-	Features    []string  `json:"features,omitempty"`
+	Protocol    int       `json:"protocol,omitzero"` // version of its messages with the control plane; missing before release 0.8
+	IsOlder     bool      `json:"older,omitzero"`    // it has a lower protocol than the control plane, so no correction is verified until it is upgraded or deleted
 	Models      []string  `json:"models,omitempty"`
 	Boot        string    `json:"boot,omitempty"`           // random for each process
 	LastSeen    time.Time `json:"last_seen_at,omitzero"`    // when it last sent a heartbeat; missing: not since the control plane started
@@ -83,9 +84,8 @@ type Point struct {
 
 	UpstreamsDown bool `json:"upstreams_down,omitzero"` // error says only that upstreams cannot be reached
 
-	Duplicate bool     `json:"duplicate,omitzero"` // two processes use this name
-	Error     string   `json:"error,omitempty"`
-	StandIns  []string `json:"stand_ins,omitempty"` // corrections of which it enforces an equally strict or stricter form, since it runs an earlier release
+	Duplicate bool   `json:"duplicate,omitzero"` // two processes use this name
+	Error     string `json:"error,omitempty"`
 
 	Mode      string           `json:"mode" enum:"enforce,observe"` // observe: it records what corrections would do, and enforces none
 	Endpoints []order.Endpoint `json:"endpoints"`                   // how requests reach it, and what it can enforce there, taking its last check into account

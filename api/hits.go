@@ -23,7 +23,7 @@ type Hits struct {
 	Unchecked int64 `json:"unchecked,omitzero"` // of a filter in shadow or observe mode: requests in its scope on which it was not tried, so that their matches are unknown
 
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
-	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
+	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds
 
 	Rules *order.RuleCounts `json:"rules,omitempty"` // of a filter with params.ready: the requests in which each built-in rule has matched, the most frequent first
 

@@ -67,7 +67,7 @@ func DescribeHoldOutcome(outcome string) string {
 	case order.HoldAbandoned:
 		return "ended while it waited, because its client left, its gateway shut down or another correction ended it"
 	case order.HoldEscaped:
-		return "may have passed without approval, because its gateway runs an older version of Andon that releases held requests when their filter ends"
+		return "may have passed without approval, because its gateway ran an early release that released held requests when their filter ended"
 	}
 	return "is no longer waiting, and its gateway did not report why"
 }

@@ -272,11 +272,10 @@ type IncidentCorrection struct {
 	Kind     string           `json:"kind"`
 	Says     string           `json:"says"`
 	State    string           `json:"state"`
-	Status   CorrectionStatus `json:"status,omitzero"`                                                           // more exact than state
-	Verified string           `json:"verified,omitempty" enum:"effective,ineffective,bypassed,too_wide,unknown"` // the last verdict of probes in the ledger, about it or a surface that it has to hold on
-	Warning  string           `json:"warning,omitempty"`                                                         // why it may reach no real caller, whatever the verdict: none of its keys exists
-	Owner    string           `json:"owner,omitempty"`                                                           // who answers for it after the incident is closed
-	Incident string           `json:"incident,omitempty"`                                                        // the incident that it belongs to, if incidents were merged
+	Status   CorrectionStatus `json:"status,omitzero"`    // more exact than state
+	Warning  string           `json:"warning,omitempty"`  // why it may reach no real caller, whatever the verdict: none of its keys exists
+	Owner    string           `json:"owner,omitempty"`    // who answers for it after the incident is closed
+	Incident string           `json:"incident,omitempty"` // the incident that it belongs to, if incidents were merged
 
 	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction

@@ -47,7 +47,7 @@ type Preview struct {
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
 	Context  correction.Context  `json:"context,omitzero"`   // what the correction's title says beyond its own fields
 
-	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel; gateways of release 0.5 or earlier count none
+	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel
 	UncanceledJobs int64 `json:"uncanceled_jobs,omitzero"` // other background jobs that it may refuse, but may not be able to cancel
 
 	Prompt *PromptPreview `json:"prompt,omitempty"` // of a filter for similar prompts
@@ -85,12 +85,12 @@ func (p *Preview) DescribeJobs() (sentences []string) {
 // Partial reports whether the counts of recorded requests and their callers are only lower bounds:
 // the records cannot show all that the correction reaches, or a gateway's records are missing.
 func (p *Preview) Partial() bool {
-	return p.Incomplete || p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points || p.saysIncomplete()
+	return p.Incomplete || p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points
 }
 
 // LeftOut says why calls in the scope of a limit are not among those that it reaches; "" if none was left out.
 func (p *Preview) LeftOut() string {
-	if p.RefusedFirst || p.saysRefusedFirst() {
+	if p.RefusedFirst {
 		return refusedDoNotCount
 	}
 	return ""

@@ -33,7 +33,7 @@ func (v Verified) Caveat() string {
 		return ""
 	case v.MatchesNobody:
 		return "matches no caller"
-	case v.KeyOfOtherOrg || v.saysOtherOrg():
+	case v.KeyOfOtherOrg:
 		return "API key of another org"
 	}
 	return "no such API key"

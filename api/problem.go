@@ -1,7 +1,6 @@
 // Package api defines the control plane's HTTP API for server and clients: requests, answers
 // and problems. Problems are errors in the form of RFC 9457 with codes that programs compare. A
-// server refuses unknown members. A client (package api/client) ignores them, and must expect
-// that an older server leaves out any member.
+// server refuses unknown members. A client (package api/client) ignores them.
 package api
 
 import (
@@ -12,12 +11,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
 	"andon/correction"
 	"andon/internal/lib/ledgererr"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // WarningHeader is the response header with a warning for the operator about a command that has succeeded.
@@ -175,4 +176,14 @@ type Health struct {
 	Status   string `json:"status"`
 	Revision uint64 `json:"revision"`
 	Standby  bool   `json:"standby,omitzero"` // this control plane forwards requests to the leader
+}
+
+// ProtocolHeader states the control plane's order.Protocol in every error, so that a CLI of another release can say
+// that it differs.
+const ProtocolHeader = "Andon-Protocol"
+
+// SetProblemHeaders sets the headers of a control plane's response with a Problem.
+func SetProblemHeaders(h http.Header) {
+	h.Set("Content-Type", "application/problem+json")
+	h.Set(ProtocolHeader, strconv.Itoa(order.Protocol))
 }

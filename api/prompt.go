@@ -29,7 +29,7 @@ type CommonText struct {
 	Callers   int64   `json:"callers,omitzero"`   // of a search: the callers who are related only by this text
 
 	Senders  int64 `json:"senders,omitzero"`  // the application's recent users who sent the text
-	Users    int64 `json:"users,omitzero"`    // all its recent users; older gateways count only the senders
+	Users    int64 `json:"users,omitzero"`    // all its recent users
 	Minority bool  `json:"minority,omitzero"` // at most half of at least ten users sent the text, so it is included without asking
 }
 

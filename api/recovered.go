@@ -21,8 +21,6 @@ type Recovered struct {
 
 	Beside string `json:"beside,omitempty"` // id of the backup's form of this correction, which is in force, too, until it is lifted
 
-	StandIn string `json:"stand_in,omitempty"` // in words, if this is the stricter form of a correction that a gateway of release 0.1 got: whom else it reaches, and what to do before it is dropped
-
 	Approval string `json:"approval,omitempty"` // id of an open request that ends or changes it already; while that is open, it cannot be dropped
 
 	StartsAt time.Time `json:"starts_at,omitzero"` // when the correction begins, if it has not begun yet

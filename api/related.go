@@ -135,8 +135,8 @@ type NewUserErasure struct {
 
 // UserErasure says that an end user is erased. Gateways do it within seconds, or when they are back.
 type UserErasure struct {
-	User    string           `json:"user"`             // the pseudonym
-	Remains *[]RemainingCopy `json:"remains,omitzero"` // what the erasure does not reach, or not yet; earlier releases do not say
+	User    string          `json:"user"`    // the pseudonym
+	Remains []RemainingCopy `json:"remains"` // what the erasure does not reach, or not yet
 }
 
 // RemainingCopy is a place that may still have text of an erased end user.

@@ -25,7 +25,7 @@ type RequestList struct {
 
 	ToolsIncomplete int64 `json:"tools_incomplete,omitzero"` // with the filter tool: number of requests that do not match, but whose records lack some tool calls
 
-	CallerCountEstimated bool      `json:"caller_count_estimated,omitzero"` // caller_count is not exact: there are more than 4,096 callers, or an older gateway has more than 1,000
+	CallerCountEstimated bool      `json:"caller_count_estimated,omitzero"` // caller_count is not exact: there are more than 4,096 callers
 	UnreadBefore         time.Time `json:"unread_before,omitzero"`          // the search used up its budget; to go on, raise budget or send this value as until
 	OlderDeleted         bool      `json:"older_deleted,omitzero"`          // records from before since have been deleted
 
@@ -46,7 +46,7 @@ func (l *RequestList) DescribeUnchecked() string {
 }
 
 // HeaderProgress is a request header of an export. If it is "true", the export has a line {"progress": ExportProgress}
-// about every second. Older control planes ignore it.
+// about every second.
 const HeaderProgress = "Andon-Progress"
 
 // ExportProgress says how far an export is. It reads the oldest records first.

@@ -74,7 +74,7 @@ type Restoration struct {
 	KeptStopped []KeptStop `json:"kept_stopped,omitempty"` // what stays stopped when its corrections are lifted
 	AllVersions bool       `json:"all_versions,omitzero"`  // it was asked to give back faulty and untested versions too
 
-	Coverage *RestorationCoverage `json:"coverage,omitempty"` // missing: the control plane runs release 0.4 or earlier
+	Coverage *RestorationCoverage `json:"coverage,omitempty"`
 
 	Corrections []string                       `json:"corrections"`
 	Models      []string                       `json:"models,omitempty"` // of its corrections; missing: all
@@ -87,8 +87,8 @@ type Restoration struct {
 	Digest      string                         `json:"digest"`           // SHA-256 of the corrections' ids and the stages; approvals name it
 	Counts      *RestorationCounts             `json:"counts,omitempty"` // of the widest open stage; missing: none is open
 	Breaches    int                            `json:"breaches"`
-	OnBreach    int                            `json:"on_breach"`          // stages that stay open after a breach now
-	Warnings    []string                       `json:"warnings,omitempty"` // such as gateways that are too old for stages
+	OnBreach    int                            `json:"on_breach"` // stages that stay open after a breach now
+	Warnings    []string                       `json:"warnings,omitempty"`
 
 	Approval *PendingAct `json:"approval,omitempty"` // the open request to start, resume or advance it
 	Command  *Trial      `json:"command,omitempty"`  // only in a preview: what the request would do

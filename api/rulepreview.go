@@ -7,12 +7,11 @@ import (
 
 // RulePreview says which recorded tool calls the built-in rules of a filter would have matched.
 type RulePreview struct {
-	Action        string            `json:"action"`                   // what the filter does with a match
-	Checked       int64             `json:"checked"`                  // recorded tool calls in its scope that gateways have checked against their rules
-	Matched       int64             `json:"matched"`                  // of checked; one call can match several rules
-	Rules         []order.RuleCount `json:"rules"`                    // the most frequent first
-	Unchecked     int64             `json:"unchecked"`                // recorded requests in its scope with tool calls for which the records cannot tell
-	OlderGateways []string          `json:"older_gateways,omitempty"` // gateways whose release does not record rules, so that their calls are missing
+	Action    string            `json:"action"`    // what the filter does with a match
+	Checked   int64             `json:"checked"`   // recorded tool calls in its scope that gateways have checked against their rules
+	Matched   int64             `json:"matched"`   // of checked; one call can match several rules
+	Rules     []order.RuleCount `json:"rules"`     // the most frequent first
+	Unchecked int64             `json:"unchecked"` // recorded requests in its scope with tool calls for which the records cannot tell
 }
 
 // Describe states the result in one sentence.
@@ -33,9 +32,6 @@ func (p *RulePreview) Describe() string {
 func (p *RulePreview) ListGaps() (gaps []string) {
 	if p.Unchecked > 0 {
 		gaps = append(gaps, "The tool calls of "+words.Plural(p.Unchecked, "request")+" could not be checked, so more calls may match.")
-	}
-	if len(p.OlderGateways) > 0 {
-		gaps = append(gaps, "The older version of Andon on "+words.And(p.OlderGateways)+" does not record rules, so its tool calls are missing here.")
 	}
 	return gaps
 }

@@ -17,7 +17,7 @@ type NewRun struct {
 	Reason   string             `json:"reason"`
 	Again    bool               `json:"again,omitempty"` // start it although the same run is under way
 
-	AcceptOlder bool `json:"accept_older,omitzero"` // for a temporary containment: apply its corrections even if an older gateway or an endpoint enforces a much stricter substitute
+	AcceptOlder bool `json:"accept_older,omitzero"` // for a temporary containment: apply its corrections even if an endpoint enforces a much stricter substitute
 }
 
 // RunStep reports something about a step, a criterion or the whole run.
@@ -27,7 +27,7 @@ type RunStep struct {
 	Note      string `json:"note,omitempty"`      // what was done, or what proves it
 	Reason    string `json:"reason,omitempty"`
 
-	AcceptOlder bool `json:"accept_older,omitzero"` // to confirm a step: apply its correction even if an older gateway or an endpoint enforces a much stricter substitute
+	AcceptOlder bool `json:"accept_older,omitzero"` // to confirm a step: apply its correction even if an endpoint enforces a much stricter substitute
 }
 
 // RunDecision decides a decision step, or what happens after the temporary containment.

@@ -49,11 +49,11 @@ type SignalSource struct {
 // SignalGateway is how far a gateway has delivered its signals.
 type SignalGateway struct {
 	Name         string    `json:"name"`
-	State        string    `json:"state" enum:"current,behind,silent,stopped,away,older"` // behind: by more than 30 s; silent: it has a lease and has not reported; away: it has no lease; older: its release does not report how complete it is
-	Complete     time.Time `json:"complete,omitzero"`                                     // it has delivered all that it observed up to then
-	Lost         int64     `json:"lost"`                                                  // observations that are not counted
-	Unnamed      int64     `json:"unnamed"`                                               // observations that are counted without their caller
-	ClockAheadMS int64     `json:"clock_ahead_ms"`                                        // of the control plane's clock; negative: behind. It does not affect the times of signals
+	State        string    `json:"state" enum:"current,behind,silent,stopped,away"` // behind: by more than 30 s; silent: it has a lease and has not reported; away: it has no lease
+	Complete     time.Time `json:"complete,omitzero"`                               // it has delivered all that it observed up to then
+	Lost         int64     `json:"lost"`                                            // observations that are not counted
+	Unnamed      int64     `json:"unnamed"`                                         // observations that are counted without their caller
+	ClockAheadMS int64     `json:"clock_ahead_ms"`                                  // of the control plane's clock; negative: behind. It does not affect the times of signals
 	Warning      string    `json:"warning,omitempty"`
 }
 

@@ -110,8 +110,7 @@ type Join struct {
 }
 
 // Renew names the authorities that the gateway trusts, by fingerprint. Its new certificate
-// comes from one of these. Earlier gateways send none and keep the authority under which they
-// joined.
+// comes from one of these.
 type Renew struct {
 	Knows []string `json:"knows,omitempty"` // fingerprints of the authorities that the gateway trusts: its new certificate comes from one of these
 }

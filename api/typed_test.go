@@ -25,25 +25,3 @@ func TestAsProblem_FieldError(t *testing.T) {
 		}
 	}
 }
-
-// TestAnswers_OfEveryRelease gives each fact as a typed member, and in the words of release f3384aa4.
-func TestAnswers_OfEveryRelease(t *testing.T) {
-	t.Parallel()
-	for _, p := range []api.Preview{{Incomplete: true}, {Unknown: []string{"past traffic: this gateway keeps no record"}}} {
-		if !p.Partial() {
-			t.Errorf("%+v is not partial", p)
-		}
-	}
-	old := api.Coverage{Notes: []string{"calls that were refused already, such as by a filter or a block, are left out"}}
-	for _, p := range []api.Preview{{RefusedFirst: true}, {Coverage: old}} {
-		if p.LeftOut() == "" {
-			t.Errorf("%+v leaves nothing out", p)
-		}
-	}
-	noSuchKey := api.Verified{Warning: "any words"}.Caveat()
-	for _, v := range []api.Verified{{Warning: "any words", KeyOfOtherOrg: true}, {Warning: "key k-1 belongs to org acme"}} {
-		if v.Caveat() == noSuchKey {
-			t.Errorf("%+v is taken for a key that does not exist", v)
-		}
-	}
-}

@@ -74,24 +74,3 @@ func hasBalancedParentheses(expression string) bool {
 	}
 	return depth == 0
 }
-
-// withSnapshots undoes withoutSnapshots for a text, so that an emergency order names its models instead of "all
-// models". It returns c itself if its expression is anything else.
-func withSnapshots(c *Correction) *Correction {
-	list, _, _ := strings.Cut(c.Scope.When, "] || ")
-	if len(c.Scope.Models) > 0 || !strings.HasPrefix(list, "(model in [") {
-		return c
-	}
-	named := *c
-	named.Scope.When = ""
-	for _, quoted := range quotedTexts.FindAllString(list, -1) {
-		model, _ := strconv.Unquote(quoted)
-		named.Scope.Models = append(named.Scope.Models, model)
-	}
-	again := named
-	withoutSnapshots(&again)
-	if again.Scope.When != c.Scope.When {
-		return c
-	}
-	return &named
-}

@@ -36,16 +36,3 @@ func TestSplitWhen(t *testing.T) {
 		t.Errorf("an operator's expression is split into %q and %q", given, added)
 	}
 }
-
-func TestTitle_NamesTheModelsOfAnEmergencyOrder(t *testing.T) {
-	stop := Correction{Kind: Stop, Params: Params{Level: "L3"}, Scope: Scope{Models: []string{"claude-sonnet-4-5-20250929"}}}
-	signed := stop
-	withoutSnapshots(&signed)
-	if signed.Scope.Models != nil || signed.Title() != stop.Title() {
-		t.Errorf("the scope %+v has the title %q, want %q", signed.Scope, signed.Title(), stop.Title())
-	}
-	signed.Scope.When += " || true"
-	if signed.Title() == stop.Title() {
-		t.Error("a wider expression has the same title")
-	}
-}

@@ -177,7 +177,7 @@ func TestCorrection_Exceeded(t *testing.T) {
 func TestRule_KeepsTool(t *testing.T) {
 	t.Parallel()
 	kept := []string{"lookup", "web_search", "bash_20250124"}
-	policy := compileFields(t, withParams(Capability, `"disable":["tools","streaming"]`)+exceptFor+`{"tools":`+quotedList(kept)+`}`)
+	policy := compileFields(t, withParams(Capability, `"disable":["tools","streaming"]`)+exceptFor+`{"tools":`+quoteList(kept)+`}`)
 	v := decide(policy, &Request{Features: Tools | Streaming, Optional: Streaming | SingleTools})
 	checkEqual(t, "only whole features are removed", v.Strip, Streaming)
 	rule := v.Strips[0]

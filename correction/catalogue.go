@@ -169,7 +169,7 @@ var catalogue = []KindInfo{
 			{Name: "disable_prefixes", Type: "list", Bounds: "at most 256 bytes each", Narrowness: 3, Summary: "disables every tool whose name starts with one of these, alone or beside disable; tool:PREFIX* in disable means the same"},
 			{Name: "clamp", Type: "object", Allowed: clampNames, Narrowness: 1, Summary: "upper limits; a request that asks for more is lowered to the limit, or refused if that would change its meaning"},
 			{Name: "filter", Type: "object", Narrowness: 2, Status: 403, Summary: "checks the text of prompts or responses; its fields are direction, detector, patterns, regexps, exact, threshold, on_error, action, in, arguments, by_name, hold_for and lag"},
-			{Name: "ready", Type: "list", Allowed: readySets, Narrowness: 2, Status: 403, Summary: "sets of built-in rules for dangerous tool calls that the filter applies; the control plane adds their patterns for older gateways"},
+			{Name: "ready", Type: "list", Allowed: readySets, Narrowness: 2, Status: 403, Summary: "sets of built-in rules for dangerous tool calls that the filter applies"},
 			{Name: "pin", Type: "text", Bounds: "at most 512 bytes; scope.models required", Narrowness: 4, Summary: "the model version to serve"},
 			{Name: "instruct", Type: "object", Bounds: "at most 4 KiB for each text", Narrowness: 1, Summary: "changes the system prompt; its fields are add or replace, and unseen"},
 		},

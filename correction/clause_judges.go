@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// NeedsReturnedJudges is the feature of gateways that know Clause.Judges. On any other gateway, such a clause
-// returns nobody until it is proven.
-const NeedsReturnedJudges = "returned.judges"
-
 // MaxJudges is the largest number of judges in one clause.
 const MaxJudges = 16
 
@@ -42,19 +38,4 @@ func (c *Correction) WithoutJudges() Correction {
 		shown.Returned[i].Judges = nil
 	}
 	return shown
-}
-
-// withoutReturnedJudges makes an unproven clause with judges return nobody, because nothing would check its responses.
-// The clause stays, because the control plane waits until every gateway has reported on the open stage.
-func withoutReturnedJudges(c *Correction) (beyond string) {
-	c.Returned = slices.Clone(c.Returned)
-	for i := range c.Returned {
-		cl := &c.Returned[i]
-		if len(cl.Judges) > 0 && !cl.Proven {
-			cl.Scope = Scope{When: "false"}
-			beyond = "still restricts the callers of a restoration stage until that stage has passed"
-		}
-		cl.Judges = nil
-	}
-	return beyond
 }

@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// NeedsReturnedNames is the feature of gateways that know Clause.Names. On any other gateway, such a clause
-// returns nobody.
-const NeedsReturnedNames = "returned.names"
-
 // MaxClauseNames is the largest number of names in one clause.
 const MaxClauseNames = 10_000
 
@@ -104,21 +100,4 @@ func (cl *Clause) checkNames() *FieldError {
 // returnsByName reports whether a clause of the correction has names.
 func (c *Correction) returnsByName() bool {
 	return slices.ContainsFunc(c.Returned, func(cl Clause) bool { return len(cl.Names) > 0 })
-}
-
-// withoutReturnedNames makes the clauses with names return nobody. It keeps them, because the control plane waits
-// until every gateway has reported on the open stage.
-func withoutReturnedNames(c *Correction) string {
-	if !c.returnsByName() {
-		return ""
-	}
-	c.Returned = slices.Clone(c.Returned)
-	for i := range c.Returned {
-		cl := &c.Returned[i]
-		if len(cl.Names) > 0 {
-			cl.Names = nil
-			cl.Scope = Scope{When: "false"}
-		}
-	}
-	return "still restricts users whose access has been restored by name"
 }

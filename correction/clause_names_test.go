@@ -2,7 +2,6 @@ package correction
 
 import (
 	"net/netip"
-	"slices"
 	"testing"
 )
 
@@ -62,18 +61,5 @@ func TestClauseNames_ReturnNobodyIfTheScopeReachesOthers(t *testing.T) {
 		if admitsClaimed(t, parseFields(t, fields+returnsAAndC), Lists{"a": Lost}, "a") {
 			t.Errorf("%s serves a claimed name", fields)
 		}
-	}
-}
-
-func TestClauseNames_StayBlockedOnOlderGateways(t *testing.T) {
-	t.Parallel()
-	ordered := parseFields(t, blockOn+`{"users":["a","b"]}`+returnsAAndC).Ordered()
-	older := slices.DeleteFunc(KnownNeeds(), func(name string) bool { return name == NeedsReturnedNames })
-	standIn, beyond := StandIn(&ordered, older)
-	if hasMember(t, standIn, "names") || standIn.Lacks(older) != nil || len(standIn.Returned) != 1 || len(beyond) != 1 {
-		t.Errorf("the substitute is %+v (%q)", standIn, beyond)
-	}
-	if admitsClaimed(t, standIn, nil, "a") || admitsClaimed(t, standIn, nil, "b") || !admitsClaimed(t, &ordered, nil, "a") {
-		t.Error("only the original may serve a")
 	}
 }

@@ -183,8 +183,7 @@ type Correction struct {
 	// stop's scope has. The control plane sets it.
 	Covers []CoveredName `json:"covers,omitempty"`
 
-	// Needs lists the features that a gateway must have to enforce the correction as it is
-	// meant; see StandIn. The control plane sets it.
+	// Needs has no effect, but is part of the policy's hash. See stored.go.
 	Needs []string `json:"needs,omitempty"`
 
 	// PseudonymKey is the id of the key with which gateways made pseudonyms when a correction that
@@ -198,9 +197,10 @@ type Correction struct {
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
 
-	// The control plane sets these for a spend limit. Counter is the ID of the earlier limit whose
-	// counts it continues. The others say what older gateways enforce instead.
-	Counter          string   `json:"counter,omitempty"`
+	// Counter is the ID of the earlier spend limit whose counts this one continues. The control plane sets it.
+	Counter string `json:"counter,omitempty"`
+
+	// These two have no effect, but are part of the hashes of policies that releases up to 0.7 issued.
 	SubstituteTokens int64    `json:"substitute_tokens,omitzero"`
 	SubstituteStops  []string `json:"substitute_stops,omitempty"`
 }
@@ -228,8 +228,7 @@ type Params struct {
 
 	Instruct *Instruction `json:"instruct,omitzero"`
 
-	// With filter: the sets of built-in rules for dangerous tool calls (sql, shell, cloud or git). Each gateway applies
-	// its own rules instead of the sets' patterns, which the filter still has for older gateways.
+	// With filter: the sets of built-in rules for dangerous tool calls (sql, shell, cloud or git).
 	Ready []string `json:"ready,omitempty"`
 
 	// Disables every tool whose name starts with one of these. It can stand alone or beside disable, whose entries

@@ -10,9 +10,6 @@ import (
 // A provider bills a response that a stop withholds, and may have run tools for it. So a stop also refuses the requests
 // for names that are known to lead to what it stops. The control plane finds these names when it accepts the stop.
 
-// NeedsCovers is the feature of gateways that know Correction.Covers.
-const NeedsCovers = "stop.covers"
-
 // MaxCovers limits Correction.Covers.
 const MaxCovers = 100
 
@@ -80,17 +77,6 @@ func (c *Correction) checkCovers() *FieldError {
 		}
 	}
 	return nil
-}
-
-// withoutCovers adds the covered names to the scope.
-func withoutCovers(c *Correction) string {
-	models := joinFew(c.ListCoveredModels())
-	c.Scope = c.WidenScope()
-	c.Covers = nil
-	if len(c.Scope.Versions) == 0 {
-		return "refuses every version of " + models
-	}
-	return "refuses requests for " + models + " even if a pin sends them to another version"
 }
 
 // selectsModel reports whether a dimension says which model a request is for.

@@ -30,17 +30,6 @@ func TestCovers_RefuseOnlyRequestsUnderThatName(t *testing.T) {
 	} {
 		stop := newCoveringStop(scope)
 		stop.Except = &Scope{Orgs: []string{"globex"}}
-		stop.Needs = NeedsOf(&stop)
-		var olderFeatures []string
-		for _, feature := range KnownNeeds() {
-			if feature != NeedsCovers {
-				olderFeatures = append(olderFeatures, feature)
-			}
-		}
-		substitute, beyond := StandIn(&stop, olderFeatures)
-		if substitute.Covers != nil || len(beyond) != 1 {
-			t.Errorf("%s: an older gateway gets %+v, and operators read %q", name, substitute, beyond)
-		}
 		for _, c := range []struct {
 			request   Request
 			isRefused bool
@@ -57,9 +46,6 @@ func TestCovers_RefuseOnlyRequestsUnderThatName(t *testing.T) {
 		} {
 			if got := refusesRequest(t, &stop, c.request); got != c.isRefused {
 				t.Errorf("%s: refused is %v for %+v", name, got, c.request)
-			}
-			if c.isRefused && !refusesRequest(t, substitute, c.request) {
-				t.Errorf("%s: an older gateway serves %+v", name, c.request)
 			}
 		}
 	}

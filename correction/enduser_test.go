@@ -75,42 +75,6 @@ func TestUsersWithinATextAreReachedAndNotSpared(t *testing.T) {
 	}
 }
 
-// Gateways of the first release look for the account within the text.
-func TestAccountsForGatewaysOfTheFirstRelease(t *testing.T) {
-	block := func(s Scope) *Correction {
-		c := &Correction{ID: "c-1", Kind: Access, Params: Params{Mode: "block"}, Scope: s, Reason: "t"}
-		c.Needs = NeedsOf(c)
-		return c
-	}
-	within := fmt.Sprintf("users.exists(u, u.contains(%q))", anAccount)
-	for _, c := range []struct {
-		scope, want Scope
-	}{
-		{Scope{Users: []string{anAccount}}, Scope{When: within}},
-		{Scope{Users: []string{anAccount}, Orgs: []string{"acme"}}, Scope{When: within, Orgs: []string{"acme"}}},
-		{Scope{Users: []string{anAccount}, When: `tier == "x"`}, Scope{When: `(tier == "x") && ` + within}},
-		{Scope{Users: []string{"alice"}}, Scope{Users: []string{"alice"}}},
-		{Scope{Users: slices.Repeat([]string{anAccount}, 13)}, Scope{Users: slices.Repeat([]string{anAccount}, 13)}},
-	} {
-		got, beyond := StandIn(block(c.scope), nil)
-		if fmt.Sprintf("%+v", got.Scope) != fmt.Sprintf("%+v", c.want) || beyond != nil {
-			t.Errorf("%+v becomes %+v (%v), want %+v", c.scope, got.Scope, beyond, c.want)
-		}
-	}
-	// Such a gateway takes the whole text for the user.
-	mixed, _ := StandIn(block(Scope{Users: []string{anAccount, "alice"}, Unknown: include}), nil)
-	p := askedOnce(t, compiled(t, []Correction{*mixed}))
-	for text, refused := range map[string]bool{
-		`{"account_uuid":"` + anAccount + `","session_id":"x"}`: true, "user_x_account_" + anAccount + "_session_y": true, anAccount: true, "alice": true, " Alice ": true, "": true,
-		"malice": false, "bob": false,
-	} {
-		var v Verdict
-		if p.Decide(&Request{Model: "m1", Users: []string{text}, ClaimedUsers: 1}, At(at), &v); v.Allowed() == refused {
-			t.Errorf("%q: refused %v by %s", text, !v.Allowed(), mixed.Scope.When)
-		}
-	}
-}
-
 func compiled(t *testing.T, cs []Correction) *Policy {
 	t.Helper()
 	p, err := Compile(cs)

@@ -9,9 +9,6 @@ import (
 // failing. Requests keep the model's restrictions at the fallback, and Andon may test the provider.
 const CauseOutage = "outage"
 
-// NeedsFailover is the feature of gateways that keep a model's restrictions during an operator's failover.
-const NeedsFailover = "stop.failover"
-
 // EveryFailover stands for all failovers in Request.Excepted. Unlike an ID, it can never match another kind of stop.
 const EveryFailover = "every failover"
 
@@ -32,13 +29,6 @@ func (c *Correction) isExcepted(excepted []string) bool {
 		return true
 	}
 	return slices.Contains(excepted, c.ID) && c.Level() < 4
-}
-
-// withoutCause leaves a plain stop, which refuses the same requests. Whether that drops any restriction depends on the
-// other corrections, so the control plane warns of it separately.
-func withoutCause(c *Correction) string {
-	c.Params.Cause = ""
-	return ""
 }
 
 func (c *Correction) checkCause() *FieldError {

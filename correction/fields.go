@@ -44,27 +44,22 @@ type Field struct {
 	Label    string // in the CLI and the console
 	FlagHelp string
 
-	// standIn is required for a field in orders that an earlier release does not know, because a
-	// gateway rejects an order with an unknown member.
-	standIn meaning
-	// askFirst is like standIn, for options within the field whose substitute is so much stricter that
-	// the operator has to accept it. See [Correction.NeedsConsent].
-	askFirst []meaning
+	// requires lists the uses of the field that a gateway of release 0.7 would reject or misread.
+	requires []Requirement
 	// presettable exempts a read-only field from Validate, because callers set it before they validate.
 	presettable bool
 	index       int // in the struct Correction
 }
 
+// hashedOnly describes the fields that only releases up to 0.7 used. See stored.go.
+const hashedOnly = "has no effect, and remains only because it is part of the policy's hash"
+
 // fields has a row for each field of Correction. CONTRIBUTING.md explains how to add one.
 var fields = indexFields([]Field{
 	{Name: "id", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, MaxBytes: MaxValueBytes},
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
-	{Name: "params", Class: EffectField, InOrders: true, askFirst: []meaning{
-		{NeedsInstruct, func(c *Correction) bool { return c.Params.Instruct != nil }, withoutInstruction},
-		{NeedsObservedPin, func(c *Correction) bool { return c.Params.Observed }, withoutObserved},
-		{NeedsLike, func(c *Correction) bool { return c.Params.Filter.UsesFingerprint() }, withoutLike},
-		{NeedsToolPrefixes, usesToolPrefixes, withoutToolPrefixes},
-		{NeedsSessionFilter, isSessionFilter, withoutSessionFilter},
+	{Name: "params", Class: EffectField, InOrders: true, requires: []Requirement{
+		{Protocol: 8, Option: "A filter with built-in rules", isUsed: func(c *Correction) bool { return c.Params.Ready != nil }},
 	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},
@@ -111,7 +106,6 @@ var fields = indexFields([]Field{
 	},
 	{
 		Name: "quiet", Class: EffectField, InOrders: true,
-		standIn:     meaning{NeedsQuiet, func(c *Correction) bool { return c.Quiet }, withoutQuiet},
 		Description: "refuse with status 403 and no details; only for blocks, allowlists, prohibited uses and input filters that block",
 	},
 
@@ -128,21 +122,20 @@ var fields = indexFields([]Field{
 		Description: "organizations, or API keys as key:ID, that have acknowledged the restriction",
 	},
 	{
-		Name: "needs", Class: DerivedField, InOrders: true, ReadOnly: true, // StandIn removes it for older gateways
-		Description: "features that a gateway needs to enforce the correction; older gateways enforce a substitute that is at least as strict",
+		Name: "needs", Class: DerivedField, InOrders: true, ReadOnly: true,
+		Description: hashedOnly,
 	},
 	{
 		Name: "counter", Class: DerivedField, InOrders: true, ReadOnly: true,
-		standIn:     meaning{NeedsSpend, (*Correction).IsSpendLimit, withoutSpend}, // also for the next two fields
 		Description: "ID of the earlier spend limit whose spent amount this one continues",
 	},
 	{
 		Name: "substitute_tokens", Class: DerivedField, InOrders: true, ReadOnly: true,
-		Description: "the limit on total tokens that older gateways enforce instead of a spend limit",
+		Description: hashedOnly,
 	},
 	{
 		Name: "substitute_stops", Class: DerivedField, InOrders: true, ReadOnly: true,
-		Description: "the models that older gateways stop under a spend limit, because their token prices are unknown",
+		Description: hashedOnly,
 	},
 	{
 		Name: "pseudonym_key", Class: DerivedField, ReadOnly: true,
@@ -154,21 +147,18 @@ var fields = indexFields([]Field{
 	},
 	{
 		Name: "returned", Class: EffectField, InOrders: true, ReadOnly: true,
-		standIn:     meaning{NeedsReturned, func(*Correction) bool { return false }, withoutReturned}, // see Correction.needs
 		Description: "the stages in which access has been restored, oldest first",
 	},
 	{
 		Name: "reached_sessions", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
-		standIn:     meaning{NeedsSessions, func(c *Correction) bool { return c.Scope.Sessions != nil }, withoutSessions},
 		Description: "the agent sessions in the scope and the sessions that they started, as reported by gateways",
 	},
 	{
-		Name: "reached_more", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, // see reached_sessions
+		Name: "reached_more", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
 		Description: "true if the agent sessions in the scope started more sessions than one correction can hold",
 	},
 	{
 		Name: "covers", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
-		standIn:     meaning{NeedsCovers, func(c *Correction) bool { return len(c.Covers) > 0 }, withoutCovers},
 		Description: "further names whose requests a stop refuses, because their latest responses came from the stopped model",
 	},
 })
@@ -217,31 +207,9 @@ func (c Correction) Ordered() Correction {
 			f.valueIn(&c).SetZero()
 		}
 	}
-	c.Needs = c.needs()
+	c.Needs = c.deriveNeeds()
 	if c.Level() != 2 {
 		c.AppliedAt = time.Time{}
 	}
 	return c
-}
-
-// fieldMeanings returns the features that gateways need in order to read the newer fields.
-func fieldMeanings() []meaning {
-	var all []meaning
-	for i := range fields {
-		if m := fields[i].standIn; m.name != "" {
-			all = append(all, m)
-		}
-		all = append(all, fields[i].askFirst...)
-	}
-	return all
-}
-
-// NeedsConsent reports whether a gateway with these features would enforce a substitute that the
-// operator has to accept first, such as a stop instead of an instruction.
-func (c *Correction) NeedsConsent(features []string) bool {
-	if c.Mode == Shadow {
-		return false
-	}
-	isLacking := func(m meaning) bool { return m.used(c) && !slices.Contains(features, m.name) }
-	return c.spendBecomesStop(features) || slices.ContainsFunc(fields, func(f Field) bool { return slices.ContainsFunc(f.askFirst, isLacking) })
 }

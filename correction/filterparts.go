@@ -88,26 +88,3 @@ func (f *Filter) checkParts() *FieldError {
 func refuseHoldTime(d Duration) *FieldError {
 	return wrong("params.filter.hold_for", "A hold time of "+d.String()+" is out of range. Use 1s to 1h, or omit it to wait 2m.")
 }
-
-func usesFilterParts(c *Correction) bool {
-	f := c.Params.Filter
-	return f != nil && (f.In != nil || f.Arguments != nil || f.HoldFor != 0)
-}
-
-// withoutFilterParts makes the filter check the whole response, with holds of the default length.
-func withoutFilterParts(c *Correction) string {
-	if !usesFilterParts(c) {
-		return ""
-	}
-	f := *c.Params.Filter
-	var beyond []string
-	if f.In != nil || f.Arguments != nil {
-		beyond = append(beyond, "checks the whole response")
-	}
-	if f.HoldTime() != DefaultHoldFor {
-		beyond = append(beyond, "holds requests for 2 minutes")
-	}
-	f.In, f.Arguments, f.HoldFor = nil, nil, 0
-	c.Params.Filter = &f
-	return strings.Join(beyond, " and ")
-}

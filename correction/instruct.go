@@ -8,9 +8,6 @@ import (
 	"andon/internal/lib/words"
 )
 
-// NeedsInstruct is the feature of gateways that can change system prompts.
-const NeedsInstruct = "instruct"
-
 // Limits of an instruction.
 const (
 	MaxInstructionBytes = 4096 // of each text
@@ -96,15 +93,6 @@ func instructionSchema() object {
 			"unseen":  object{"type": "string", "enum": onErrors, "default": onErrors[0]},
 		},
 	}
-}
-
-// withoutInstruction replaces an instruction by a stop. The stop has no fallback, because a
-// fallback model would get the unchanged system prompt.
-func withoutInstruction(c *Correction) string {
-	c.Kind = Stop
-	c.Params = Params{Level: "L3"}
-	c.Fallback = NoFallback
-	return "stops all requests in the scope (L3) instead of changing their system prompt"
 }
 
 // sortOldestFirst sorts rules by their age and removes duplicates.

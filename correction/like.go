@@ -9,8 +9,6 @@ import (
 const (
 	// DetectorFingerprint is the detector of a filter that sets Filter.Like.
 	DetectorFingerprint = "fingerprint"
-	// NeedsLike is the feature that a gateway can filter prompts by their fingerprints.
-	NeedsLike = "filter.like"
 	// LikeText is the Filter.Like of a filter whose prompt an operator gave as text.
 	LikeText = "text"
 )
@@ -47,12 +45,4 @@ func (c *Correction) checkLikeExpiry(now time.Time) *FieldError {
 		return wrong("expires_at", "A filter for similar prompts can last at most 30d. Use a shorter duration, and extend it later if needed.")
 	}
 	return nil
-}
-
-func withoutLike(c *Correction) string {
-	if f := c.Params.Filter; f != nil && f.Action != "reroute" {
-		c.Fallback = ""
-	}
-	c.Kind, c.Params = Access, Params{Mode: "block"}
-	return "blocks all requests in the scope instead of only similar prompts"
 }

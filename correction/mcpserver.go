@@ -9,9 +9,6 @@ import (
 // A prefix such as mcp__mailer__ disables a whole MCP server. Besides the names of its tools, that covers the server
 // where a provider calls it, and the reads of its resources.
 
-// NeedsMCPServers is the feature of gateways for which a prefix covers more of an MCP server than the names of its tools.
-const NeedsMCPServers = "disable.mcp_servers"
-
 // JoinedToolNames is not a feature. In Request.Optional it means that the client names the tools of its MCP servers
 // SERVER_TOOL.
 const JoinedToolNames Features = 1 << 60
@@ -24,20 +21,6 @@ func (c *Correction) ListMCPServers() (servers []string) {
 		}
 	}
 	return servers
-}
-
-func namesMCPServers(c *Correction) bool { return len(c.ListMCPServers()) > 0 }
-
-// withoutMCPServers disables each server by its name, which removes it from requests to providers. No substitute covers
-// its resources or the names SERVER_TOOL without disabling unrelated tools, so the control plane reports those as a gap.
-func withoutMCPServers(c *Correction) string {
-	for _, server := range c.ListMCPServers() {
-		isToolType := IsGenericToolType(server) || IsServerType(server) // Its name would disable all tools of that type.
-		if !isToolType && !slices.Contains(c.Params.Disable, toolPrefix+server) {
-			c.Params.Disable = append(slices.Clip(c.Params.Disable), toolPrefix+server)
-		}
-	}
-	return ""
 }
 
 // IsServerType reports whether a tool of this type is an MCP server that the provider calls, or a set of its tools.

@@ -1,24 +1,8 @@
 package correction
 
 import (
-	"slices"
 	"testing"
 )
-
-func TestStandIn_DisablesAnMCPServerByItsName(t *testing.T) {
-	t.Parallel()
-	c := Correction{ID: "c-1", Kind: Capability, Scope: Scope{All: true}, Reason: "test"}
-	c.Params.DisablePrefixes = []string{"mcp__mailer__", "mcp__files__write_", "mcp__function__", "send_"}
-	c.Needs = NeedsOf(&c)
-	older := slices.DeleteFunc(KnownNeeds(), func(need string) bool { return need == NeedsMCPServers })
-	standIn, _ := StandIn(&c, older)
-	if !slices.Equal(standIn.Params.Disable, []string{"tool:mailer"}) || !slices.Equal(standIn.Params.DisablePrefixes, c.Params.DisablePrefixes) {
-		t.Errorf("the substitute has %+v", standIn.Params)
-	}
-	if slices.Contains(standIn.Needs, NeedsMCPServers) || c.Params.Disable != nil {
-		t.Errorf("the substitute needs %q, and the original disables %q", standIn.Needs, c.Params.Disable)
-	}
-}
 
 func TestToolMatcher_MatchesCallsToAServer(t *testing.T) {
 	t.Parallel()

@@ -139,7 +139,7 @@ func (s *Scope) nameModels(find func(name string) []ModelName, aliases func(mode
 		if reaches {
 			names = datedNames(append([]string{w.model}, aliases(w.model)...), names, names)
 		}
-		only := "(model != " + strconv.Quote(w.model) + " || version in " + quotedList(names)
+		only := "(model != " + strconv.Quote(w.model) + " || version in " + quoteList(names)
 		for _, v := range w.versions {
 			switch {
 			case !reaches:

@@ -2,24 +2,10 @@ package correction
 
 import (
 	"slices"
-	"strconv"
 )
 
 // An outage concerns one deployment, so a failover covers only the entries that it names. Failovers that were stored
 // without Scope.OnlyNamed cover the whole model, as every other stop does.
-
-// NeedsNamedEntries is the feature of gateways that know Scope.OnlyNamed. Their hooks also ignore failovers.
-const NeedsNamedEntries = "scope.only_named"
-
-// NeedsDeploymentFailover is the feature of gateways that can fail over between two deployments of one model. A
-// correction does not tell how its models are related, so the control plane adds the feature to Correction.Needs.
-const NeedsDeploymentFailover = "failover.deployments"
-
-// NeedsAccountFailover is the same for a failover between two accounts at one provider.
-const NeedsAccountFailover = "failover.accounts"
-
-// NeedsSellerFailover is the same for a failover whose requests are converted for another of Claude's sellers.
-const NeedsSellerFailover = "failover.sellers"
 
 // CoversOnlyNamedEntries reports whether the correction leaves out the other deployments, sellers, fine-tunes and names
 // of the models in its scope.
@@ -54,25 +40,4 @@ func (c *Correction) checkOnlyNamed() *FieldError {
 		}
 	}
 	return nil
-}
-
-// withoutOnlyNamed selects the named entries with an expression.
-func withoutOnlyNamed(c *Correction) string {
-	isNarrowed := c.CoversOnlyNamedEntries()
-	c.Scope.OnlyNamed = false
-	isNamed := `derivative == "" || derivative in ` + quotedList(c.Scope.Models)
-	isUnknownName := "derivative == version && !(" + strconv.Quote(FineTuneServe.Names()[0]) + " in features)"
-	if isNarrowed && !c.Scope.require(isNamed+" || "+isUnknownName) {
-		return "also covers the model's other deployments and its fine-tunes"
-	}
-	return ""
-}
-
-// withoutDeploymentFailover leaves a placeholder that matches no request, so that later orders can still refer to its
-// ID. The control plane reports this as a gap of the gateway.
-func withoutDeploymentFailover(c *Correction) string {
-	if c.CoversOnlyNamedEntries() {
-		c.Scope.When = "false"
-	}
-	return ""
 }

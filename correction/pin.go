@@ -7,26 +7,6 @@ import (
 	"strings"
 )
 
-// NeedsLatestPin is the feature that the latest of several pins decides. Release 4d5ee7b
-// refuses requests that pins of different versions reach. A correction does not tell which
-// other pins there are, so the code that accepts a pin adds the feature to Correction.Needs.
-const NeedsLatestPin = "pin.latest"
-
-func withoutLatestPin(c *Correction) string {
-	if c.Params.Pin == "" {
-		return ""
-	}
-	return "refuses requests that also match another pin"
-}
-
-// NeedsObservedPin is the feature of gateways that can pin a version which is not in their configuration.
-const NeedsObservedPin = "pin.observed"
-
-func withoutObserved(c *Correction) string {
-	c.Params.Observed = false
-	return "refuses the requests, unless its configuration has version " + c.Params.Pin
-}
-
 // Pin returns the version that the call is pinned to, by the latest pin that reaches it, or "".
 // If pins of different versions reach it and one of them depends on what the caller merely
 // claims (see ReachesByClaim), they conflict and the call is refused, so that callers cannot

@@ -43,13 +43,6 @@ func TestReachesByClaim(t *testing.T) {
 		[]string{pinOn + onBig + exceptFor + onAcme, toolsOffOn + `{"tools":["a"]}`, toolsOffOn + `{"when":"'a' in tools"}`})
 }
 
-func TestCapsSessions(t *testing.T) {
-	t.Parallel()
-	checkPredicate(t, (*Correction).CapsSessions,
-		[]string{withParams(Capability, `"clamp":{"session_steps":1}`)},
-		[]string{withParams(Capability, `"clamp":{"messages":1}`)})
-}
-
 func TestNamesTools(t *testing.T) {
 	t.Parallel()
 	checkPredicate(t, (*Correction).NamesTools,
@@ -64,41 +57,11 @@ func TestFilter_BuffersToolCalls(t *testing.T) {
 		[]string{withFilter(``), withFilter(`"in":["text"]`)})
 }
 
-func TestNeedsConsent_Instruction(t *testing.T) {
-	t.Parallel()
-	c := parseFields(t, withParams(Capability, `"instruct":{"add":"Be brief."}`))
-	checkEqual(t, "an older gateway", c.NeedsConsent(nil), true)
-	checkEqual(t, "a current gateway", c.NeedsConsent(KnownNeeds()), false)
-	checkEqual(t, "a stop", parseFields(t, stopOn+onAll).NeedsConsent(nil), false)
-}
-
-func TestStandIn_InstructionUsesNoFallback(t *testing.T) {
-	t.Parallel()
-	for _, fallback := range []string{"", "small"} {
-		c := parseFields(t, withParams(Capability, `"instruct":{"add":"Be brief."}`))
-		c.Fallback = fallback
-		c.Needs = NeedsOf(c)
-		standIn, _ := StandIn(c, nil)
-		checkEqual(t, "level", standIn.Params.Level, "L3")
-		checkEqual(t, "fallback", standIn.Fallback, NoFallback)
-	}
-}
-
 func TestIsPseudonym_OnlyATildeAndSixteenDigits(t *testing.T) {
 	t.Parallel()
 	for user, want := range map[string]bool{" ~0123456789ABCDEF": true, somePseudonym + "0": false, "~0123456789abcdeg": false} {
 		checkEqual(t, user, IsPseudonym(user), want)
 	}
-}
-
-func TestWithListed(t *testing.T) {
-	t.Parallel()
-	hasPseudonyms := func(list string) bool { return list == "a" }
-	checkPredicate(t, func(c *Correction) bool {
-		return slices.Contains(c.WithListed(hasPseudonyms).Needs, NeedsListedPseudonyms)
-	},
-		[]string{blockOn + onList},
-		[]string{allowOn + onList, blockOn + `{"lists":["b"]}`})
 }
 
 func TestRequest_CountedAs(t *testing.T) {

@@ -12,15 +12,6 @@ import (
 // digits. Among the users of a scope, or in a named list of users, it reaches that user, so that
 // restricting a caller does not require revealing the name. It never spares or admits a caller.
 
-// The features that a gateway needs to find users by their pseudonyms.
-const (
-	// NeedsPseudonyms is for pseudonyms among the users of a scope.
-	NeedsPseudonyms = "user.pseudonym"
-	// NeedsListedPseudonyms is for pseudonyms in a named list. A list can get them at any time, so
-	// no correction stores this feature: see Correction.WithListed.
-	NeedsListedPseudonyms = "list.pseudonym"
-)
-
 // PseudonymBytes is the length of a pseudonym.
 const PseudonymBytes = 17
 
@@ -44,16 +35,6 @@ func (c *Correction) NamesPseudonym() bool {
 // returns true.
 func (c *Correction) ListsPseudonyms(has func(list string) bool) bool {
 	return slices.ContainsFunc(c.Scope.Lists, has) && !c.allowOnly()
-}
-
-// WithListed returns c, or a copy that needs NeedsListedPseudonyms if c.ListsPseudonyms(has).
-func (c *Correction) WithListed(has func(list string) bool) *Correction {
-	if !c.ListsPseudonyms(has) {
-		return c
-	}
-	next := *c
-	next.Needs = append(slices.Clip(c.Needs), NeedsListedPseudonyms)
-	return &next
 }
 
 // WithPseudonyms returns a policy that also reaches users by their pseudonyms. of returns the
@@ -104,30 +85,4 @@ func (c *Correction) checkSpared() *FieldError {
 		}
 	}
 	return nil
-}
-
-func withoutPseudonyms(c *Correction) string {
-	c.Scope.Users = nil
-	return c.reachAnyUser("cannot read pseudonyms", true)
-}
-
-func withoutListedPseudonyms(c *Correction) string {
-	alone := len(c.Scope.Lists) == 1 // another list may reach callers without a user
-	c.Scope.Lists = nil
-	return c.reachAnyUser("cannot read the pseudonyms in the list", alone)
-}
-
-// reachAnyUser completes a stand-in whose scope has lost its users or lists. onlyUsers says
-// whether these matched only requests that have a user.
-func (c *Correction) reachAnyUser(why string, onlyUsers bool) (beyond string) {
-	s := &c.Scope
-	onlyUsers = onlyUsers && len(c.Params.Linked) == 0 && s.Unknown != include
-	if !s.Has(CallerDims) {
-		c.Params.Linked, c.Links = nil, nil
-	}
-	onlyUsers = onlyUsers && s.require("users.size() > 0")
-	if s.repair(); onlyUsers {
-		return why + ", so it restricts every end user that matches the rest of the scope"
-	}
-	return why + ", so it restricts every caller that matches the rest of the scope"
 }

@@ -11,14 +11,6 @@ import (
 // spelling where a correction exempts or allows a user, so it has the same effect as the ID: it counts only if an
 // API key or a trusted proxy confirms the user.
 
-// The features that a gateway needs if user IDs are kept out of the audit log.
-const (
-	// NeedsExactPseudonyms is for exact pseudonyms, and for pseudonyms in expressions.
-	NeedsExactPseudonyms = "user.exact_pseudonym"
-	// NeedsSealedUsers is for API keys whose user ID is encrypted. No correction needs it.
-	NeedsSealedUsers = "key.sealed_user"
-)
-
 // ExactPseudonym returns the exact pseudonym of a user ID. of returns the pseudonym of a name.
 func ExactPseudonym(user string, of func(name string) string) string { return "~" + of(user) }
 
@@ -60,7 +52,7 @@ func listExactPseudonyms(users []string, expr string) []string {
 	return slicesx.SortUnique(all)
 }
 
-// sparesByPseudonym reports whether an exception or a stage needs NeedsExactPseudonyms.
+// sparesByPseudonym reports whether an exception or a stage has an exact pseudonym, or an expression with any pseudonym.
 func (s *Scope) sparesByPseudonym() bool {
 	return slices.ContainsFunc(s.Users, IsExactPseudonym) || hasQuotedPseudonym(s.When)
 }
@@ -71,7 +63,7 @@ func (c *Correction) allowsByPseudonym() bool {
 
 func (cl *Clause) returnsByPseudonym() bool { return cl.Scope.sparesByPseudonym() }
 
-// usesExactPseudonyms reports whether the correction needs NeedsExactPseudonyms.
+// usesExactPseudonyms reports whether the correction has an exact pseudonym, or an expression with any pseudonym.
 func (c *Correction) usesExactPseudonyms() bool {
 	for _, except := range c.Except.Alternatives() {
 		if except.sparesByPseudonym() {
@@ -88,24 +80,6 @@ func (c *Correction) usesExactPseudonyms() bool {
 
 // UsesPseudonyms reports whether a gateway has to compute pseudonyms to enforce the correction, apart from its lists.
 func (c *Correction) UsesPseudonyms() bool { return c.NamesPseudonym() || c.usesExactPseudonyms() }
-
-// withoutExactPseudonyms removes everything that spares a user by pseudonym, and an expression that has one.
-func withoutExactPseudonyms(c *Correction) string {
-	if !c.usesExactPseudonyms() {
-		return ""
-	}
-	c.Returned = slices.DeleteFunc(slices.Clone(c.Returned), func(cl Clause) bool { return cl.returnsByPseudonym() })
-	if len(c.Returned) == 0 {
-		c.Returned = nil
-	}
-	const beyond = "cannot read these pseudonyms, so it ignores the exceptions and conditions that have them"
-	c.spareLess(c.allowsByPseudonym(), (*Scope).sparesByPseudonym, beyond)
-	if hasQuotedPseudonym(c.Scope.When) {
-		c.Scope.When = ""
-		c.Scope.repair()
-	}
-	return beyond
-}
 
 // underPseudonyms returns the query as a condition with pseudonyms sees it. A user whose exact pseudonym is in the
 // sorted list appears under that pseudonym, and Folded has the pseudonyms of all users.

@@ -1,13 +1,5 @@
 package correction
 
-// NeedsQuiet is the feature of gateways that can refuse a request without naming the correction.
-const NeedsQuiet = "quiet"
-
-func withoutQuiet(c *Correction) string {
-	c.Quiet = false
-	return "is not quiet: its refusals name the correction and its scope"
-}
-
 // checkQuiet refuses quiet mode where callers would learn of the correction anyway.
 func (c *Correction) checkQuiet() *FieldError {
 	switch f := c.Params.Filter; {

@@ -6,11 +6,7 @@ import (
 	"slices"
 )
 
-// NeedsReady is the feature of gateways that apply their own rules to the sets in Params.Ready.
-const NeedsReady = "filter.ready"
-
-// readySets are the values that Params.Ready can have in a new correction. A gateway accepts others in an order, and
-// matches them by the filter's regular expressions.
+// readySets are the values that Params.Ready can have.
 var readySets = []string{"sql", "shell", "cloud", "git"}
 
 // maxReady limits the entries of Params.Ready.
@@ -29,8 +25,7 @@ func (p *Params) addReadyDefaults() {
 	p.Filter.Action = cmp.Or(p.Filter.Action, "block")
 }
 
-// checkReady validates a filter with sets of built-in rules. A new one needs no patterns, because the control plane
-// adds those of the sets.
+// checkReady validates a filter with sets of built-in rules, which needs no patterns.
 func (p *Params) checkReady(direct bool) *FieldError {
 	const field = "params.ready"
 	f := p.Filter
@@ -49,27 +44,14 @@ func (p *Params) checkReady(direct bool) *FieldError {
 		return wrong("params.filter.in", "Built-in rules check tool calls, which this filter leaves out. Add tool-calls to the parts that it checks.")
 	}
 	for i, name := range p.Ready {
-		at := fmt.Sprintf("%s[%d]", field, i)
-		if err := checkName(at, name, MaxValueBytes); err != nil {
-			return err
-		}
-		if err := oneOf(at, "set of built-in rules", name, readySets); direct && err != nil {
+		if err := oneOf(fmt.Sprintf("%s[%d]", field, i), "set of built-in rules", name, readySets); err != nil {
 			return err
 		}
 	}
-	if direct && f.countPatterns() == 0 {
+	if f.countPatterns() == 0 {
 		withPatterns := *f
-		withPatterns.Patterns = slices.Clone(p.Ready) // They stand for the patterns that the sets will get.
+		withPatterns.Patterns = slices.Clone(p.Ready) // The sets take the place of the patterns that a filter needs.
 		f = &withPatterns
 	}
 	return f.check(direct)
-}
-
-func usesReady(c *Correction) bool { return c.Params.Ready != nil }
-
-// withoutReady leaves the sets' patterns, which the filter has among its regular expressions. That can be less
-// strict than the original, so package effect reports it as a gap.
-func withoutReady(c *Correction) string {
-	c.Params.Ready = nil
-	return ""
 }

@@ -114,16 +114,6 @@ var clamps = []clamp{
 // sessionClamp reports whether a clamp applies to a session instead of one request.
 func sessionClamp(name string) bool { return strings.HasPrefix(name, "session_") }
 
-// CapsSessions reports whether the correction has a clamp on agent sessions.
-func (c *Correction) CapsSessions() bool {
-	for name := range c.Params.Clamp {
-		if sessionClamp(name) {
-			return true
-		}
-	}
-	return false
-}
-
 // holds reports whether the clamp can have the value n.
 func (c *clamp) holds(n float64) bool {
 	return n >= c.min && n <= c.max && !(c.open && n == c.min) && !(c.whole && n != math.Trunc(n))

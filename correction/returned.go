@@ -11,10 +11,6 @@ import (
 	"andon/internal/lib/words"
 )
 
-// NeedsReturned is the feature of gateways that know Correction.Returned. Any other gateway
-// gets the correction without its clauses, and so restricts all callers in scope.
-const NeedsReturned = "returned"
-
 // Bounds of clauses.
 const (
 	MaxClauses       = 64 // of one correction
@@ -55,7 +51,7 @@ func (c *Correction) Keeping(keep func(*Clause) bool) *Correction {
 	}
 	next := *c
 	next.Returned = kept
-	next.Needs = next.needs()
+	next.Needs = next.deriveNeeds()
 	return &next
 }
 
@@ -110,37 +106,6 @@ func (c *Correction) backTo(org string) (b Back) {
 		}
 	}
 	return b
-}
-
-// needs returns Needs, with exactly those features of clauses that the correction's clauses use.
-func (c *Correction) needs() []string {
-	needs := setFeature(c.Needs, NeedsReturned, len(c.Returned) > 0)
-	needs = setFeature(needs, NeedsExactPseudonyms, c.usesExactPseudonyms())
-	needs = setFeature(needs, NeedsReturnedJudges, c.hasJudges())
-	needs = setFeature(needs, NeedsReturnedExcept, c.hasExceptedOrgs())
-	return setFeature(needs, NeedsReturnedNames, c.returnsByName())
-}
-
-// setFeature returns needs with or without a feature. It does not write to needs.
-func setFeature(needs []string, feature string, isNeeded bool) []string {
-	at := slices.Index(needs, feature)
-	switch {
-	case at < 0 && isNeeded:
-		return append(slices.Clip(needs), feature)
-	case at < 0 || isNeeded:
-		return needs
-	case len(needs) == 1:
-		return nil
-	}
-	return slices.Concat(needs[:at], needs[at+1:])
-}
-
-func withoutReturned(c *Correction) string {
-	if len(c.Returned) == 0 {
-		return ""
-	}
-	c.Returned = nil
-	return "still restricts callers whose access has been restored"
 }
 
 // CheckReturned returns a *FieldError if gateways would refuse the correction's clauses.

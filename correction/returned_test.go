@@ -101,8 +101,7 @@ func TestAClauseLiftsOrDoesNothing(t *testing.T) {
 		var plain []Correction
 		for i := range cs {
 			if !slices.ContainsFunc(v.Returned, func(g Return) bool { return g.Rule.Correction.ID == cs[i].ID }) {
-				old, _ := StandIn(&cs[i], nil)
-				plain = append(plain, *old)
+				plain = append(plain, *cs[i].Keeping(func(*Clause) bool { return false }))
 			}
 		}
 		if want := judged(mustCompile(rt, plain, lists), &r, now, &w); looser(want, got)+looser(got, want) != "" || len(w.Returned) > 0 {
@@ -208,7 +207,7 @@ func TestTheOldestClauseCountsAndTheNewestCaps(t *testing.T) {
 	}
 }
 
-func TestClausesAreCheckedAndNeedTheirFeature(t *testing.T) {
+func TestClausesAreChecked(t *testing.T) {
 	for field, change := range map[string]func(*Clause){
 		"stage": func(cl *Clause) { cl.Stage = "1" }, "share": func(cl *Clause) { cl.Share = math.NaN() }, "seed": func(cl *Clause) { cl.Seed = "" },
 		"by": func(cl *Clause) { cl.By = "ip" }, "scope": func(cl *Clause) { cl.Scope = Scope{} }, "scope.lists": func(cl *Clause) { cl.Scope = Scope{Lists: []string{"l"}} },
@@ -227,20 +226,13 @@ func TestClausesAreCheckedAndNeedTheirFeature(t *testing.T) {
 		t.Errorf("an operator can write clauses: %v", err)
 	}
 	ordered, plain := c.Ordered(), stopWith("")
-	if !slices.Equal(ordered.Needs, []string{NeedsReturned}) || c.Lacks(KnownNeeds()) != nil {
+	if !slices.Equal(ordered.Needs, []string{"returned"}) {
 		t.Errorf("it needs %v", ordered.Needs)
 	}
-	// The control plane tells gateways apart by what they lack of all features.
-	others := slices.DeleteFunc(KnownNeeds(), func(n string) bool { return n == NeedsReturned })
-	if lacks := (&Correction{Needs: KnownNeeds()}).Lacks(others); !slices.Equal(lacks, []string{NeedsReturned}) {
-		t.Errorf("a gateway with all other features lacks %v", lacks)
-	}
-	old, beyond := StandIn(&ordered, others)
 	want, _ := json.Marshal(plain)
-	for _, without := range []*Correction{old, ordered.Keeping(func(*Clause) bool { return false })} {
-		if got, _ := json.Marshal(without); string(got) != string(want) || len(beyond) != 1 {
-			t.Errorf("without its clauses it is %s (%v)", got, beyond)
-		}
+	got, _ := json.Marshal(ordered.Keeping(func(*Clause) bool { return false }))
+	if string(got) != string(want) {
+		t.Errorf("without its clauses it is %s", got)
 	}
 }
 

@@ -12,12 +12,6 @@ import (
 // an org, so that no caller can make another org's session the child of a stopped one. Callers
 // choose the ids, so a session never spares or admits a call.
 
-// NeedsSessions is the feature that a gateway needs for sessions in a scope.
-const NeedsSessions = "scope.sessions"
-
-// NeedsDerivedSessions is the feature that a gateway derives a session's ID from its first message.
-const NeedsDerivedSessions = "scope.derived_sessions"
-
 // The ID of a session whose client sends none is derivedPrefix and derivedDigits hexadecimal digits.
 const (
 	derivedPrefix = "auto-"
@@ -150,28 +144,4 @@ func (c *Correction) checkSessions() *FieldError {
 		}
 	}
 	return nil
-}
-
-// withoutSessions replaces sessions by their orgs, as far as these are known.
-func withoutSessions(c *Correction) string {
-	s, orgs := &c.Scope, c.SessionOrgs()
-	s.Sessions, c.Reached, c.ReachedMore = nil, nil, false
-	if s.Orgs == nil && s.Unknown != include && !slices.ContainsFunc(orgs, func(org string) bool { return checkValue("", dimOrg, org) != nil }) {
-		s.Orgs = orgs
-	}
-	s.repair()
-	return "cannot tell agent sessions apart, so it restricts " + s.String()
-}
-
-func namesDerivedSession(c *Correction) bool {
-	return slices.ContainsFunc(c.Scope.Sessions, IsDerivedSession)
-}
-
-// withoutDerivedSessions is withoutSessions for a gateway that knows only the session IDs that clients send.
-func withoutDerivedSessions(c *Correction) string {
-	if !namesDerivedSession(c) { // The gateway knows no sessions at all, so they are replaced already.
-		return ""
-	}
-	withoutSessions(c)
-	return "cannot recognize an agent session by its first message, so it restricts " + c.Scope.String()
 }

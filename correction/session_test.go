@@ -6,7 +6,7 @@ import (
 )
 
 func stopOfSessions(reached ...Session) Correction {
-	return Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: Scope{Sessions: []string{"root"}}, Reached: reached, Needs: []string{NeedsSessions}}
+	return Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: Scope{Sessions: []string{"root"}}, Reached: reached}
 }
 
 func TestSessionsReachTheirDescendantsWithinAnOrg(t *testing.T) {
@@ -40,17 +40,6 @@ func TestSessionsNeverSpare(t *testing.T) {
 	} {
 		if _, err := Compile([]Correction{c}); err == nil || !strings.Contains(err.Error(), "cannot exempt or allow") {
 			t.Errorf("%s: %v", c.Params.Mode, err)
-		}
-	}
-}
-
-func TestStandInsOfSessions(t *testing.T) {
-	for want, c := range map[string]Correction{
-		"org acme or globex": stopOfSessions(Session{"acme", "root"}, Session{"globex", "child"}),
-		"everything":         stopOfSessions(Session{"acme", "child"}), // the org of root is not known
-	} {
-		if standIn, beyond := StandIn(&c, nil); standIn.Scope.String() != want || standIn.Reached != nil || len(beyond) != 1 {
-			t.Errorf("%s, %v; want %s", &standIn.Scope, beyond, want)
 		}
 	}
 }

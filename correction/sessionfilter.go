@@ -5,9 +5,6 @@ import (
 	"slices"
 )
 
-// NeedsSessionFilter is the feature of gateways that can have a detector review the steps of a session.
-const NeedsSessionFilter = "filter.session"
-
 // InSession in Filter.In makes a session filter: before an agent gets tool calls, a detector reviews them together with
 // the earlier steps of its session.
 const InSession = "session"
@@ -46,16 +43,4 @@ func (f *Filter) checkSessionFilter() *FieldError {
 		return wrong(field+"lag", "With a lag, a response goes ahead before its review, so a match can only pause the session. Use the action hold, or remove the lag.")
 	}
 	return nil
-}
-
-func isSessionFilter(c *Correction) bool { return c.Params.Filter.ReviewsSessions() }
-
-// withoutSessionFilter disables all tools, so that there are no calls to review.
-func withoutSessionFilter(c *Correction) string {
-	c.Params = Params{Disable: []string{"tools"}}
-	c.Fallback = ""
-	if sparesTools(c) { // Such an exception would now keep these tools in every request.
-		withoutTools(c)
-	}
-	return "disables all tools in the scope instead of reviewing their calls"
 }

@@ -87,16 +87,3 @@ func drawnBy(id string) string {
 		id = first
 	}
 }
-
-// NeedsSharedDraw is the feature that a restored correction selects the same subjects as its
-// original. Code that gives a correction an id with a revision adds the feature to
-// Correction.Needs. Release 4d5ee7b would select others.
-const NeedsSharedDraw = "share.forms"
-
-func withoutSharedDraw(c *Correction) string {
-	if shareLimit(c.Share) == math.MaxUint64 {
-		return ""
-	}
-	c.Share = 0
-	return "restricts all callers in scope instead of a percentage"
-}

@@ -14,31 +14,6 @@ import (
 // shellGroup is a shell that the caller runs. What a provider runs in a container of its own is code_execution.
 const shellGroup = agenttool.Shell
 
-// namesGroups says whether a correction switches tools off by the names that agents give them.
-// Release 4d5ee7b knows none of them.
-func namesGroups(c *Correction) bool {
-	return slices.ContainsFunc(c.Params.Disable, func(name string) bool {
-		return slices.ContainsFunc(agenttool.Find(name).Names, func(tool string) bool { return !slices.Contains(c.Params.Disable, toolPrefix+tool) })
-	})
-}
-
-// withoutGroups writes the names out, which means the same.
-func withoutGroups(c *Correction) string {
-	var names []string
-	for _, name := range c.Params.Disable {
-		if name != shellGroup {
-			names = append(names, name)
-		}
-		for _, tool := range agenttool.Find(name).Names {
-			if tool = toolPrefix + tool; !slices.Contains(c.Params.Disable, tool) {
-				names = append(names, tool)
-			}
-		}
-	}
-	c.Params.Disable = names
-	return ""
-}
-
 // Tools returns the names of the tools that a correction disables individually, in order and
 // without duplicates.
 func (c *Correction) Tools() []string {
@@ -52,7 +27,10 @@ func (c *Correction) Tools() []string {
 }
 
 // NamesTools reports whether a correction disables tools by name or by prefix.
-func (c *Correction) NamesTools() bool { return len(c.ToolPatterns()) > 0 || namesGroups(c) }
+func (c *Correction) NamesTools() bool {
+	hasTools := func(feature string) bool { return len(agenttool.Find(feature).Names) > 0 }
+	return len(c.ToolPatterns()) > 0 || slices.ContainsFunc(c.Params.Disable, hasTools)
+}
 
 // SimilarTools reports whether an operator who named one tool may have meant the other, which
 // was offered: both are names of one feature, one name contains the other in any spelling, or they differ by

@@ -6,7 +6,7 @@ import (
 )
 
 // A feature is switched off by each name that agents give to a function that has it, and
-// nothing else is; at gateways of the first release, too.
+// nothing else is.
 func TestAFeatureIsSwitchedOffUnderEveryName(t *testing.T) {
 	for feature, tools := range map[string]map[string]bool{
 		"shell": {"exec_command": true, "exec": true, "shell": true, "local_shell": true, "Bash": true, "bash": true, "run_shell_command": true, "unified_exec": true,
@@ -18,16 +18,9 @@ func TestAFeatureIsSwitchedOffUnderEveryName(t *testing.T) {
 		"image_output":   {"generate_image": true, "view_image": false},
 	} {
 		c := Correction{ID: "c-1", Kind: Capability, Reason: "test", Params: Params{Disable: []string{feature}}, Scope: Scope{All: true}}
-		c.Needs = NeedsOf(&c)
-		old, beyond := StandIn(&c, nil)
-		if len(beyond) > 0 || namesGroups(old) {
-			t.Errorf("%s: %+v %v", feature, old.Params, beyond)
-		}
 		for tool, off := range tools {
-			for _, names := range [][]string{newDisable(&c.Params).names, old.Tools()} {
-				if slices.Contains(names, tool) != off {
-					t.Errorf("%s: %s among %v: %v", feature, tool, names, !off)
-				}
+			if names := newDisable(&c.Params).names; slices.Contains(names, tool) != off {
+				t.Errorf("%s: %s among %v: %v", feature, tool, names, !off)
 			}
 			var v Verdict
 			r := Request{Generates: true, Features: Tools | FunctionTools, Tools: []string{"function", tool, "Read"}, OptionalTools: []string{"function", tool, "Read"}}

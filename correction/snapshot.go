@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"andon/internal/lib/slicesx"
 )
 
 // snapshotOf returns the listed model of which name is a snapshot, or "". A snapshot's name is
@@ -45,9 +43,8 @@ func isSnapshot(s string) bool {
 	return len(s) >= 3 && len(s) <= 10 && s[0] <= '3' && snapshots.MatchString(s)
 }
 
-// Release 4d5ee7b took any digits and dashes after a model's name for a date, so that
-// claude-4-5-20261001 was a version of claude-4. What operators stopped there by such a name
-// stays stopped, and gateways of that release stop what is stopped here.
+// Release 0.1 took any digits and dashes after a model's name for a date, so that claude-4-5-20261001 was a version
+// of claude-4. What operators stopped there by such a name stays stopped.
 
 // formerly reports whether that release took name for a version of model and this one does not.
 func formerly(name, model string) bool {
@@ -100,61 +97,4 @@ func (s *Scope) versionsOf(model string) []string {
 		list, found = strings.CutPrefix(list[len(quoted):], ", ")
 	}
 	return versions
-}
-
-// ofSnapshots reports whether the correction has another meaning in that release: its except
-// names models, or its scope names a model that was a version there.
-func ofSnapshots(c *Correction) bool {
-	for _, s := range c.Except.Alternatives() {
-		if len(s.Models) > 0 && !strings.Contains(s.When, notFormer(s.Models)) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(c.Scope.Models, mayBeFormer)
-}
-
-// mayBeFormer reports whether that release could take name for a version of a shorter name.
-func mayBeFormer(name string) bool {
-	for i := 1; i < len(name); i++ {
-		if isFormer(name[i:]) {
-			return true
-		}
-	}
-	return false
-}
-
-// withoutSnapshots makes gateways of that release reach models that they take for a version,
-// and stops them from sparing such a version together with its model.
-func withoutSnapshots(c *Correction) (beyond string) {
-	if s := &c.Scope; slices.ContainsFunc(s.Models, mayBeFormer) {
-		if !s.require(oneOfNames(s.Models) + " || version in " + quotedList(s.Models)) {
-			beyond = "restricts every model"
-		}
-		s.Models = nil
-		if !s.hasOptionalCondition() {
-			s.Unknown = ""
-		}
-		if s.check("scope", false) != nil { // nothing is left
-			s.All = true
-		}
-	}
-	c.Except = c.Except.MapAlternatives(func(a Scope) (Scope, bool) {
-		if len(a.Models) == 0 {
-			return a, true
-		}
-		if a.require(notFormer(a.Models)) {
-			return a, true
-		}
-		beyond = "ignores some of the correction's exceptions"
-		return a, false
-	})
-	return beyond
-}
-
-// notFormer returns an expression that is true for requests of these models, but not for those
-// of models that were versions of them in that release.
-func notFormer(models []string) string {
-	names := slicesx.Map(models, regexp.QuoteMeta)
-	of := "^(?:" + strings.Join(names, "|") + ")[-@]"
-	return "!version.matches(" + strconv.Quote(of+"[0-9][-0-9]{1,8}[0-9]$") + ") || version.matches(" + strconv.Quote(of+"(?:"+snapshot+")$") + ")"
 }

@@ -1,7 +1,6 @@
 package correction
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -50,33 +49,6 @@ func TestWhatWasStoppedByNameStaysStopped(t *testing.T) {
 			if got := refuses(t, Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: scope, Reason: "test"}, r); got != want {
 				t.Errorf("%+v refuses %+v: %v", scope, r, got)
 			}
-		}
-	}
-}
-
-// A gateway of release 4d5ee7b takes claude-sonnet-4-5-20250929 for a version of
-// claude-sonnet-4. Its stand-ins stop that model by its own name, and do not spare it together
-// with claude-sonnet-4.
-func TestStandInsKnowWhatWasAVersion(t *testing.T) {
-	const former = "claude-sonnet-4-5-20250929"
-	old := Request{Model: "claude-sonnet-4", Version: former} // as such a gateway sees a call by that name
-	dated := Request{Model: "claude-sonnet-4", Version: "claude-sonnet-4-20250514"}
-	plain := Request{Model: "claude-sonnet-4"}
-	for _, c := range []struct {
-		scope  Scope
-		except *Scope
-		want   string // who is refused: old, dated, plain
-	}{
-		{Scope{Models: []string{former}}, nil, "true false false"},
-		{Scope{Models: []string{"any"}, Versions: []string{former}}, nil, "true false false"},
-		{Scope{All: true}, &Scope{Models: []string{"claude-sonnet-4"}}, "true false false"},
-		{Scope{All: true}, &Scope{Models: []string{"other", "claude-sonnet-4"}}, "true false false"},
-	} {
-		cor := Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: c.scope, Except: c.except, Reason: "test"}
-		cor.Needs = NeedsOf(&cor)
-		standIn, _ := StandIn(&cor, nil)
-		if got := fmt.Sprint(refuses(t, *standIn, &old), refuses(t, *standIn, &dated), refuses(t, *standIn, &plain)); got != c.want {
-			t.Errorf("%+v except %+v refuses %s, want %s, by %+v except %+v", c.scope, c.except, got, c.want, standIn.Scope, standIn.Except)
 		}
 	}
 }

@@ -21,15 +21,6 @@ func spellings(versions []string) []string {
 	return out
 }
 
-// namesOf returns versions of some models with all their names. A version may be only a date.
-func namesOf(models, versions []string) []string {
-	dated := versions
-	if len(models) > 1 { // a name tells its model
-		dated = slices.DeleteFunc(slices.Clone(versions), func(v string) bool { return dateOf(v) != v })
-	}
-	return datedNames(models, versions, dated)
-}
-
 // datedNames returns all names of versions, and those that names of their model make with the
 // dates in dated.
 func datedNames(names, versions, dated []string) []string {

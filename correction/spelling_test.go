@@ -1,7 +1,6 @@
 package correction
 
 import (
-	"slices"
 	"testing"
 )
 
@@ -39,13 +38,9 @@ func TestAVersionIsReachedInEverySpelling(t *testing.T) {
 				}, noAliases)
 			}
 			cor := Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: scope, Reason: "test"}
-			cor.Needs = append(NeedsOf(&cor), NeedsOwnNames)
-			slices.Sort(cor.Needs)
-			cor.Needs = slices.Compact(cor.Needs)
-			old, _ := StandIn(&cor, nil)
 			for _, name := range c.reached {
-				if r := call(name); !refuses(t, cor, &r) || !refuses(t, *old, &r) {
-					t.Errorf("a stop of %s (%s) reaches %s: %v, at older gateways %v", c.stopped, what, name, refuses(t, cor, &r), refuses(t, *old, &r))
+				if r := call(name); !refuses(t, cor, &r) {
+					t.Errorf("a stop of %s (%s) does not reach %s", c.stopped, what, name)
 				}
 			}
 			for _, name := range c.not {

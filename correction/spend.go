@@ -4,18 +4,13 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
-	"strings"
 
 	"andon/internal/lib/words"
 )
 
 // MetricSpend is the metric of a spend limit. It counts millionths of a US dollar.
 const MetricSpend = "spend"
-
-// NeedsSpend is the feature that a gateway needs for spend limits.
-const NeedsSpend = "rate.spend"
 
 var amountPattern = regexp.MustCompile(`^[0-9]{1,9}(\.[0-9]{1,6})?$`)
 
@@ -50,38 +45,4 @@ func (p *Params) checkMaximum() *FieldError {
 		return wrong("params.limit", fmt.Sprintf("A rate limit of %d would refuse every request. Use at least 1, or use a block or a stop instead.", *p.Limit))
 	}
 	return nil
-}
-
-// withoutSpend replaces a spend limit by a limit on tokens. UnpricedStop completes the substitute.
-func withoutSpend(c *Correction) string {
-	tokens, unpriced := c.SubstituteTokens, c.SubstituteStops
-	c.Counter, c.SubstituteTokens, c.SubstituteStops = "", 0, nil
-	if tokens == 0 {
-		c.Kind, c.Params, c.Fallback = Stop, Params{Level: "L3"}, NoFallback
-		return "refuses every request in the scope, because the control plane knows no price for its models"
-	}
-	c.Params.Metric, c.Params.Amount, c.Params.Limit = "total_tokens", "", &tokens
-	beyond := "allows " + words.Number(tokens) + " total tokens, which is the amount at the highest price in the scope"
-	if len(unpriced) > 0 {
-		beyond += ", and stops the models without a known token price (" + strings.Join(unpriced, ", ") + ")"
-	}
-	return beyond
-}
-
-// spendBecomesStop reports whether a gateway with these features would stop the whole scope of a spend limit.
-func (c *Correction) spendBecomesStop(features []string) bool {
-	return c.IsSpendLimit() && c.SubstituteTokens == 0 && !slices.Contains(features, NeedsSpend)
-}
-
-// UnpricedStop returns the stop that a gateway with these features enforces beside the StandIn of
-// a spend limit, or nil.
-func (c *Correction) UnpricedStop(features []string) *Correction {
-	if len(c.SubstituteStops) == 0 || c.SubstituteTokens == 0 || slices.Contains(features, NeedsSpend) {
-		return nil
-	}
-	stop := *c
-	stop.ID, stop.SubstituteTokens, stop.Share = c.ID+"-unpriced", 0, 0 // Another ID would draw another share.
-	stop.Scope.All, stop.Scope.Models = false, c.SubstituteStops
-	standIn, _ := StandIn(&stop, features)
-	return standIn
 }

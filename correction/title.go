@@ -62,7 +62,7 @@ type describer struct {
 }
 
 func (d describer) buildWording() Wording {
-	d.Correction = withSnapshots(d.Correction)
+	d.Correction = nameModelsOfExpression(d.Correction)
 	if d.IsFailover() && d.Mode != Shadow && d.BackTo() == BackToAll {
 		return d.describeSuspendedFailover()
 	}

@@ -2,9 +2,6 @@ package correction
 
 import "slices"
 
-// NeedsByName is the feature that a gateway can hold tool calls by the name of their tool.
-const NeedsByName = "filter.by_name"
-
 // NewToolHold returns a filter that holds every call to these tools for an operator.
 func NewToolHold(tools []string) *Filter {
 	return &Filter{
@@ -39,17 +36,4 @@ func (f *Filter) checkByName() *FieldError {
 		return wrong(field, "A filter that holds tools by name checks only tool calls. Use the direction output, and check only tool-calls.")
 	}
 	return nil
-}
-
-func holdsByName(c *Correction) bool { return c.Params.Filter != nil && c.Params.Filter.ByName }
-
-// withoutByName leaves the names as plain patterns, which every release also finds in the name of a called tool.
-func withoutByName(c *Correction) string {
-	if !holdsByName(c) {
-		return ""
-	}
-	f := *c.Params.Filter
-	f.ByName = false
-	c.Params.Filter = &f
-	return "also holds other calls that contain the name of the tool"
 }

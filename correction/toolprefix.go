@@ -9,9 +9,6 @@ import (
 	"andon/internal/lib/words"
 )
 
-// NeedsToolPrefixes is the feature of gateways that can disable tools by the start of their names.
-const NeedsToolPrefixes = "disable.prefixes"
-
 // wildcard ends an entry "tool:PREFIX*".
 const wildcard = "*"
 
@@ -92,19 +89,6 @@ func (p *Params) checkDisabled(direct bool) *FieldError {
 		}
 	}
 	return nil
-}
-
-func usesToolPrefixes(c *Correction) bool { return c.Params.DisablePrefixes != nil }
-
-func withoutToolPrefixes(c *Correction) string {
-	p := &c.Params
-	hadPrefixes := len(p.DisablePrefixes) > 0
-	p.DisablePrefixes = nil
-	if !hadPrefixes || slices.Contains(p.Disable, "tools") {
-		return ""
-	}
-	p.Disable = append(slices.Clip(p.Disable), "tools")
-	return "disables all tools instead of only those with the prefix"
 }
 
 // Codex offers the tool mcp__SERVER__TOOL as TOOL in the namespace mcp__SERVER, which may end with the separator.

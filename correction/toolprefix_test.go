@@ -77,18 +77,6 @@ func TestToolMatcher_IsOffered(t *testing.T) {
 	}
 }
 
-func TestToolPrefixes_OlderGatewaysDisableAllTools(t *testing.T) {
-	c := newPrefixCorrection(t, "streaming", "tool:mcp__*")
-	c.Needs = NeedsOf(&c)
-	standIn, beyond := StandIn(&c, nil)
-	if !slices.Equal(standIn.Params.ListDisabled(), []string{"streaming", "tools"}) || len(beyond) != 1 {
-		t.Errorf("the substitute disables %q and is described as %q", standIn.Params.ListDisabled(), beyond)
-	}
-	if !c.NeedsConsent(nil) || c.NeedsConsent(KnownNeeds()) {
-		t.Error("only an older gateway should need the operator's consent")
-	}
-}
-
 func TestSimilarToolPrefix(t *testing.T) {
 	for prefix, want := range map[string]bool{
 		"mcp__githbu__": true, "mcp_github_": true, "MCP__GitHub__": true, "github": true, "mcp__slack__": false, "send_": false,

@@ -26,12 +26,3 @@ func TestUnknownModel_IsReachedOnlyIfTheScopeIncludesIt(t *testing.T) {
 		checkEqual(t, tc.name, !v.Allowed(), tc.isRefused)
 	}
 }
-
-func TestUnknownModel_OlderGatewaysGetTheScopeWithoutTheOption(t *testing.T) {
-	t.Parallel()
-	c := parseFields(t, stopOn+`{"models":["big"],"unknown":"include"}`)
-	c.Needs = NeedsOf(c)
-	standIn, beyond := StandIn(c, nil)
-	checkEqual(t, "the scope", standIn.Scope, Scope{Models: []string{"big"}})
-	checkEqual(t, "what else it restricts", len(beyond), 0)
-}

@@ -116,9 +116,6 @@ func (c *Correction) check(direct bool) *FieldError {
 	if err := c.checkSessions(); err != nil {
 		return err
 	}
-	if err := c.checkNeeds(); err != nil {
-		return err
-	}
 	if err := c.checkReturned(); err != nil {
 		return err
 	}

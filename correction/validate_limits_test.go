@@ -27,7 +27,6 @@ func TestValidate_NamesTheWrongField(t *testing.T) {
 		{"an unknown mode", stopOn + onAll + `,"mode":"dry"`, "mode"},
 		{"a start without an end", stopOn + onAll + `,"starts_at":"2027-01-01T00:00:00Z"`, ""},
 		{"a later reminder", stopOn + onAll + `,"review_by":"2027-01-01T00:00:00Z"`, ""},
-		{"an unknown feature", stopOn + onAll + applied + `,"needs":["future"]`, "needs[0]"},
 		{"an https ticket", stopOn + onAll + `,"ticket":"https://example.com/7"`, ""},
 		{"an http ticket", stopOn + onAll + `,"ticket":"http://example.com/7"`, ""},
 		{"a ticket with another scheme", stopOn + onAll + `,"ticket":"ftp://example.com/7"`, "ticket"},

@@ -26,20 +26,6 @@ func TestDates_AllWaysToWriteOne(t *testing.T) {
 	}
 }
 
-func TestNamesOf(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct{ name, models, versions, want string }{
-		{"no date", "big", "v1", "v1"},
-		{"only a date", "big small", "001", "001 big-001 small-001 big@001 small@001"},
-		{"a name tells its model", "big small", "big-001", "big-001 big@001"},
-		{"an alias of the only model", "big", "best@001", "best@001 big-001 best-001 big@001"},
-		{"a fine-tune has no date", "big", "ft:big:x-001", "ft:big:x-001"},
-		{"digits within a word", "big", "big001", "big001"},
-	} {
-		checkEqual(t, tc.name, strings.Join(namesOf(strings.Fields(tc.models), strings.Fields(tc.versions)), " "), tc.want)
-	}
-}
-
 func TestKnownVersions_Means(t *testing.T) {
 	t.Parallel()
 	known := KnownVersions{Current: []string{"big-2026-11-01"}, All: []string{"big-2026-11-01", "big-2025-11-01", "big-0301", "big-old"}}

@@ -104,26 +104,19 @@ func TestClaimsFreeNobodyInExpressions(t *testing.T) {
 		when  string
 		r     Request
 		reach bool
-		older bool // what a gateway of release 4d5ee7b does: never less
 	}{
-		{`user != "mallory"`, mallory, true, true}, {`!(user == "mallory")`, mallory, true, true}, {`!("mallory" in users)`, mallory, true, true},
-		{`users.all(u, u != "mallory")`, mallory, true, true}, {`!(user in ["mallory"]) && !("legal" in use_cases)`, mallory, true, true},
-		{`user == "mallory" && !("legal" in use_cases)`, mallory, true, true}, {`!("calc" in tools)`, mallory, true, true}, {`user == "mallory" ? false : true`, mallory, true, true},
-		{`user != "mallory"`, verified("mallory"), false, true}, {`!("mallory" in users)`, verified("mallory"), false, true}, {`user != "mallory"`, verified("bob"), true, true},
-		{`user == "mallory"`, mallory, true, true}, {`user == "mallory"`, verified("Mallory"), true, true}, {`user == "Mallory"`, verified("mallory"), true, true},
-		{`user == "mallory"`, several, true, true}, {`"mallory" in users`, several, true, true}, {`user in ["eve", "mallory"]`, several, true, true},
-		{`user == "mallory"`, bob, false, false}, {`"mallory" in users`, bob, false, false}, {`"legal" in use_cases`, bob, true, true}, {`"medical" in use_cases`, bob, false, false},
-		{`user == "mallory" || org == "acme"`, Request{Org: "acme"}, true, true}, {`user == "mallory" && org == "acme"`, Request{Org: "acme"}, false, false},
+		{`user != "mallory"`, mallory, true}, {`!(user == "mallory")`, mallory, true}, {`!("mallory" in users)`, mallory, true},
+		{`users.all(u, u != "mallory")`, mallory, true}, {`!(user in ["mallory"]) && !("legal" in use_cases)`, mallory, true},
+		{`user == "mallory" && !("legal" in use_cases)`, mallory, true}, {`!("calc" in tools)`, mallory, true}, {`user == "mallory" ? false : true`, mallory, true},
+		{`user != "mallory"`, verified("mallory"), false}, {`!("mallory" in users)`, verified("mallory"), false}, {`user != "mallory"`, verified("bob"), true},
+		{`user == "mallory"`, mallory, true}, {`user == "mallory"`, verified("Mallory"), true}, {`user == "Mallory"`, verified("mallory"), true},
+		{`user == "mallory"`, several, true}, {`"mallory" in users`, several, true}, {`user in ["eve", "mallory"]`, several, true},
+		{`user == "mallory"`, bob, false}, {`"mallory" in users`, bob, false}, {`"legal" in use_cases`, bob, true}, {`"medical" in use_cases`, bob, false},
+		{`user == "mallory" || org == "acme"`, Request{Org: "acme"}, true}, {`user == "mallory" && org == "acme"`, Request{Org: "acme"}, false},
 	} {
 		c := block("c-1", Scope{When: tc.when})
 		if got := !decide(compile(t, c), &tc.r).Allowed(); got != tc.reach {
 			t.Errorf("%s reaches %v: %v", tc.when, tc.r.Users, got)
-		}
-		s := older(c)
-		if prg, err := compileWhen(s.Scope.When); s.Scope.All != (err != nil && s.Scope.When == "") {
-			t.Errorf("%s: %+v %v", tc.when, s.Scope, err)
-		} else if got := s.Scope.All || holds(prg, &tc.r, true); got != tc.older {
-			t.Errorf("%s as %s reaches %v at an earlier release: %v", tc.when, s.Scope.When, tc.r.Users, got)
 		}
 	}
 	c := block("c-1", Scope{All: true})

@@ -3,7 +3,6 @@ package correction
 import (
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -177,92 +176,4 @@ func (t *whenTree) reachesUser(r *Request) bool {
 		}
 	}
 	return false
-}
-
-// Gateways of release 4d5ee7b evaluate an expression once, with all claims. Their stand-in gets
-// an expression that is true whenever this version would count it as a match.
-
-// freesByClaim reports whether a claim could prevent the scope's expression from matching
-// there, or whether it would miss a user in another spelling.
-func freesByClaim(c *Correction) bool {
-	if c.Scope.When == "" || !claimed.MatchString(c.Scope.When) {
-		return false
-	}
-	t, err := compileReach(c.Scope.When)
-	return err == nil && t.frees(true)
-}
-
-func (t *whenTree) frees(positive bool) bool {
-	if t.op == operators.LogicalNot {
-		return t.args[0].frees(!positive)
-	}
-	if t.op != "" {
-		return slices.ContainsFunc(t.args, func(part *whenTree) bool { return part.frees(positive) })
-	}
-	return t.claims && !(positive && t.onlyAdds())
-}
-
-// onlyAdds reports whether additional values can never make a part false, since it only
-// searches for one.
-func (t *whenTree) onlyAdds() bool {
-	if t.expr == nil || t.folded != nil {
-		return false
-	}
-	if t.expr.Kind() == ast.ComprehensionKind {
-		return strings.Contains(t.text, ".exists(") && !strings.Contains(t.text, ".all(") && !strings.Contains(t.text, "exists_one")
-	}
-	if t.expr.Kind() != ast.CallKind || t.expr.AsCall().FunctionName() != operators.In {
-		return false
-	}
-	in := t.expr.AsCall().Args()[1]
-	return in.Kind() == ast.IdentKind && t.expr.AsCall().Args()[0].Kind() == ast.LiteralKind
-}
-
-func withoutFreeing(c *Correction) (beyond string) {
-	t, err := compileReach(c.Scope.When)
-	if err == nil {
-		when, more := t.standIn(true)
-		if _, err = compileWhen(when); err == nil && 2*len(when) <= MaxWhenBytes {
-			if c.Scope.When = when; more {
-				return "ignores the parts of the --when expression that exclude users, use cases or tools"
-			}
-			return ""
-		}
-	}
-	c.Scope.When = ""
-	if c.Scope.check("scope", false) != nil { // nothing is left
-		c.Scope = Scope{All: true}
-	}
-	return "ignores the correction's --when expression"
-}
-
-// standIn returns the rewritten expression. more means that it is true for more requests than
-// in this version.
-func (t *whenTree) standIn(positive bool) (when string, more bool) {
-	switch t.op {
-	case operators.LogicalNot:
-		when, more = t.args[0].standIn(!positive)
-		return "!(" + when + ")", more
-	case "":
-	default:
-		var parts []string
-		for _, part := range t.args {
-			p, m := part.standIn(positive)
-			parts, more = append(parts, "("+p+")"), more || m
-		}
-		return strings.Join(parts, map[string]string{operators.LogicalAnd: " && ", operators.LogicalOr: " || "}[t.op]), more
-	}
-	switch {
-	case !t.claims || positive && t.onlyAdds():
-		return t.text, false
-	case !positive:
-		return "false", true
-	case t.folded != nil:
-		texts := userTexts(t.expr)
-		for i := range texts {
-			texts[i] = regexp.QuoteMeta(strings.TrimSpace(texts[i]))
-		}
-		return "users.exists(u, u.matches(" + strconv.Quote(`(?i)^\s*(`+strings.Join(texts, "|")+`)\s*$`) + "))", true
-	}
-	return "true", true
 }

@@ -9,7 +9,7 @@ import (
 
 // Format is the number of the data format that this release writes, in entries and in the control plane's files.
 // Every store records it. Raise it when the previous release would misread what this one stores.
-const Format = 21
+const Format = 22
 
 // ErrNewerFormat means that a newer release has written to the store.
 var ErrNewerFormat = errors.New("a newer release of Andon has written this data")

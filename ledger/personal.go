@@ -50,18 +50,6 @@ func Commit(data []byte) (commitment string, sealed []byte) {
 	return commitmentTo(sealed).String(), sealed
 }
 
-// OpenCommitment returns the sealed data, or an error if the commitment does not match it.
-func OpenCommitment(commitment string, sealed []byte) (data []byte, err error) {
-	want, err := parseCommitment(commitment)
-	if err != nil {
-		return nil, err
-	}
-	if err := want.check(sealed); err != nil {
-		return nil, err
-	}
-	return sealed[saltSize:], nil
-}
-
 // commitment identifies a personal value.
 type commitment [sha256.Size]byte
 

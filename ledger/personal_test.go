@@ -15,23 +15,6 @@ import (
 	"andon/ledger"
 )
 
-func TestOpenCommitment(t *testing.T) {
-	name, sealed := ledger.Commit([]byte("Ada"))
-	if data, err := ledger.OpenCommitment(name, sealed); err != nil || string(data) != "Ada" {
-		t.Errorf("%q, %v", data, err)
-	}
-	for i := range sealed {
-		bad := bytes.Clone(sealed)
-		bad[i] ^= 1
-		if _, err := ledger.OpenCommitment(name, bad); err == nil {
-			t.Fatalf("opened with byte %d changed", i)
-		}
-	}
-	if _, err := ledger.OpenCommitment(name, sealed[:31]); err == nil {
-		t.Error("opened without its salt")
-	}
-}
-
 // TestErasedFromDisk searches every file for the bytes of erased values, after erasures of
 // random values in random order while others are added.
 func TestErasedFromDisk(t *testing.T) {

@@ -25,7 +25,7 @@ type CalledTool struct {
 	Matched   []string `json:"matched"`            // the sets of built-in patterns that its arguments matched
 	Rules     []string `json:"rules,omitempty"`    // the names of the built-in rules that they matched
 	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large or too complex
-	Result    string   `json:"result,omitempty"`   // refused, held or allowed; missing if Andon did not intervene, or if the gateway is older
+	Result    string   `json:"result,omitempty"`   // refused, held or allowed; missing if Andon did not intervene
 }
 
 // What Andon did about a tool call.
@@ -45,8 +45,8 @@ func describeResult(result string) string {
 	return result
 }
 
-// Describe returns the name with the result of the check, such as "bash (called DROP TABLE, refused)". Older gateways
-// record only the set, as in "bash (matched sql)".
+// Describe returns the name with the result of the check, such as "bash (called DROP TABLE, refused)". The records of
+// early releases have only the set, as in "bash (matched sql)".
 func (t CalledTool) Describe() string {
 	var notes []string
 	switch {
@@ -97,7 +97,7 @@ type ToolTotal struct {
 	Calls     int64    `json:"calls"`
 	Matched   int64    `json:"matched"`            // calls whose arguments matched built-in patterns
 	Patterns  []string `json:"patterns,omitempty"` // the sets that they matched
-	Rules     []string `json:"rules,omitempty"`    // the names of the rules that they matched; older gateways record none
+	Rules     []string `json:"rules,omitempty"`    // the names of the rules that they matched
 	Unchecked int64    `json:"unchecked,omitzero"` // calls whose arguments were not checked
 }
 
@@ -106,7 +106,7 @@ type ToolTotal struct {
 type SessionsAsk struct {
 	IDs         []string `json:"ids"`                   // at most MaxAskedSessions
 	OnlyMatched bool     `json:"only_matched,omitzero"` // list only the requests with a call that matched built-in patterns
-	Fold        bool     `json:"fold,omitzero"`         // list only the newest of a run of requests with the same calls; older gateways ignore it
+	Fold        bool     `json:"fold,omitzero"`         // list only the newest of a run of requests with the same calls
 }
 
 // SessionTotals is a gateway's answer to SessionsAsk.
@@ -130,7 +130,6 @@ type SessionTotal struct {
 	Incomplete int64       `json:"incomplete,omitzero"` // steps with tool calls that Tools lacks
 	Tools      []ToolTotal `json:"tools,omitempty"`
 
-	// Older gateways do not send these.
 	Tokens int64       `json:"tokens,omitzero"` // input and output tokens of its steps
 	Checks int64       `json:"checks,omitzero"` // prompts and tool calls that its hooks asked about
 	Rules  []RuleTotal `json:"rules,omitempty"`

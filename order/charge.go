@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// FeaturePriceOptions is in Beat.Features of a gateway that charges by a Breakdown, and that refuses options without
-// a price under a spend limit.
-const FeaturePriceOptions = "price_options"
-
 // UnpricedOption is something that a request can use, and for which a Price has no rate.
 type UnpricedOption struct {
 	Name    string `json:"name"`    // such as "web search"

@@ -15,6 +15,7 @@ type CheckIn struct {
 
 // CheckInAnswer says what a control plane can do for a gateway.
 type CheckInAnswer struct {
+	Protocol   int    `json:"protocol,omitzero"`    // the control plane's
 	Leads      bool   `json:"leads,omitzero"`       // the control plane is the leader
 	MustRejoin bool   `json:"must_rejoin,omitzero"` // it is the leader, and the audit log lacks the gateway's credential
 	Nodes      []Node `json:"nodes,omitempty"`      // the control planes that it knows

@@ -1,9 +1,5 @@
 package order
 
-// FeatureTerms in Beat.Features and SyncRequest.Features says that a gateway can read Lease.Term,
-// Lease.Nodes and Descent.Term. Older gateways reject a message that has them.
-const FeatureTerms = "terms"
-
 // MaxNodes limits the control planes in Lease.Nodes.
 const MaxNodes = 16
 

@@ -2,9 +2,6 @@ package order
 
 import "time"
 
-// FeatureCutoffs is in Beat.Features of a gateway that applies the Cutoffs of a question.
-const FeatureCutoffs = "cutoffs"
-
 // Cutoffs divides the request records of each named gateway by the time at which they ended. ClickHouse answers for
 // those before the gateway's cutoff, and the gateway for the rest. So a zero time leaves all records to the gateway.
 type Cutoffs map[string]time.Time

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"andon/correction"
 	"andon/internal/lib/durable"
 )
 
@@ -188,17 +187,6 @@ func TestPersist_ReportsFailuresWithEmergencyOrders(t *testing.T) {
 	c := chain{t: t}
 	offer(t, f, c.next(Order{Adopted: []string{e.ID, e.ContentID()}}), Applied)
 	expectError(t, f.Persist(), "cannot delete the stored emergency order")
-}
-
-func TestOffer_RefusesACorrectionThatNeedsANewerRelease(t *testing.T) {
-	t.Parallel()
-	for need, want := range map[string]error{correction.NeedsPseudonyms: nil, "future": ErrMismatch} {
-		c := chain{t: t}
-		needy := stop("c-1")
-		needy.Needs = []string{need}
-		_, err := reopen(t, t.TempDir()).Offer(c.next(Order{Put: []correction.Correction{needy}}))
-		expectErrorIs(t, err, want)
-	}
 }
 
 func TestLatest(t *testing.T) {

@@ -131,8 +131,13 @@ func (f *Follower) noteForDownload(o appliedOrder) {
 	f.download.orders = append(f.download.orders, o)
 }
 
-// FinishDownload is [Follower.ResyncAfter] for a prepared download, or [Follower.Resync] if descent is nil. It also
-// accepts a state that orders have overtaken since the download began, and keeps those orders.
+// FinishDownload replaces the state by a prepared download. It refuses an older revision, or the same revision with
+// another head, with [ErrRollback]. It accepts a state that orders have overtaken since the download began, and keeps
+// those orders.
+//
+// If the descent says that the state does not continue the current one, what the state lacks stays in force (see
+// [Follower.InForce]) until a state's Adopted says that the control plane has taken it over. [ErrMismatch] means that
+// the descent does not match the current state, so request the state again. A nil descent claims nothing.
 func (f *Follower) FinishDownload(d *Download, descent *Descent) error {
 	f.download = nil
 	if d.err != nil {
@@ -163,11 +168,4 @@ func (f *Follower) FinishDownload(d *Download, descent *Descent) error {
 	}
 	f.dropAdopted()
 	return nil
-}
-
-// resync does all steps of a download at once.
-func (f *Follower) resync(signed []byte, descent *Descent) error {
-	d := f.BeginDownload()
-	d.openState(slices.Clone(signed))
-	return f.FinishDownload(d, descent)
 }

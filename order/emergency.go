@@ -46,6 +46,7 @@ func NewEmergency(by string, now time.Time, window time.Duration, cs ...correcti
 	for i, c := range cs {
 		c = c.Ordered()
 		c.ID = e.correctionID(i)
+		c.Needs = nil // Only the control plane's orders have it, as a part of their hash.
 		// In force on arrival, whatever the signer's clock says: if a start were in the future
 		// for a gateway, it would delay a stop. Only L2 counts from a start.
 		c.AppliedAt = time.Time{}

@@ -18,9 +18,6 @@ const (
 	EndpointAnthropicHooks = "anthropic_hooks" // Claude Enterprise asks the gateway before each prompt and tool call
 )
 
-// FeatureCopilotHooks is in Beat.Features of a gateway whose agent hooks include the route of Copilot CLI.
-const FeatureCopilotHooks = "copilot_hooks"
-
 // Capability is something that an Endpoint can do to enforce a correction.
 type Capability string
 
@@ -38,8 +35,7 @@ const (
 // does with Andon's hook. Other endpoints see every call anyway, so they neither list nor lack it.
 const CanCheckEveryCall Capability = "check_every_call"
 
-// CanRefuseChecks takes the place of CanRefuse for hooks that are no precheck. An older control plane would conclude
-// from CanRefuse that they enforce a limit on requests. Without it, it counts them as enforcing nothing.
+// CanRefuseChecks takes the place of CanRefuse for hooks that are no precheck.
 const CanRefuseChecks Capability = "refuse_checks"
 
 // AllCapabilities returns the capabilities of a proxy, in the order in which lists name them.
@@ -106,29 +102,22 @@ func Limited(endpoints []Endpoint) bool {
 	})
 }
 
-// An older control plane ignores modes and endpoints, and would count every gateway that has its revision as
-// enforcing. A limited gateway therefore reports its revision where such a control plane does not look: in
-// Beat.Withheld, and with PhaseLimited. This needs no negotiation, so it also holds after a downgrade.
-
-// Withheld holds the fields of a Beat that an older control plane must not see.
+// Withheld holds the policy of a gateway with limited endpoints, which a Beat has here instead of in its own fields.
 type Withheld struct {
 	Revision uint64 `json:"revision"`
 	Head     Hash   `json:"head"`
 	Error    string `json:"error,omitempty"`
 }
 
-// Withhold returns the heartbeat as a gateway sends it. To an older control plane, a limited gateway then has no
-// policy, and an error that says why.
+// Withhold returns the heartbeat as a gateway sends it.
 func (b Beat) Withhold() Beat {
 	if !Limited(b.Endpoints) {
 		return b
 	}
 	b.Withheld = &Withheld{Revision: b.Revision, Head: b.Head, Error: b.Error}
-	b.Revision, b.Head = 0, Hash{}
-	b.Error = "the gateway cannot enforce every correction, and this control plane is too old to tell which. Upgrade the control plane"
-	if b.Mode == ModeObserve {
-		b.Error = "the gateway is in observe mode and enforces nothing, which this control plane is too old to support. Upgrade the control plane"
-	}
+	b.Revision = 0
+	b.Head = Hash{}
+	b.Error = ""
 	return b
 }
 

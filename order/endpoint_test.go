@@ -2,7 +2,6 @@ package order
 
 import (
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -55,24 +54,13 @@ func TestBeat_WithholdsTheRevisionOfALimitedGateway(t *testing.T) {
 	expectEqual(t, "a complete gateway", beat.Withhold(), beat)
 
 	beat.Endpoints = []Endpoint{newEndpointWithout(CanRefuse)}
-	for mode, reason := range map[string]string{ModeEnforce: "cannot enforce every", ModeObserve: "observe mode"} {
+	for _, mode := range []string{ModeEnforce, ModeObserve} {
 		beat.Mode = mode
 		sent := beat.Withhold()
-		if sent.Revision != 0 || !sent.Head.IsZero() || !strings.Contains(sent.Error, reason) {
-			t.Errorf("%s: an older control plane sees %+v", mode, sent)
+		if sent.Revision != 0 || !sent.Head.IsZero() {
+			t.Errorf("%s: the heartbeat is %+v", mode, sent)
 		}
 		sent.Reveal()
 		expectEqual(t, mode, sent, beat)
-	}
-}
-
-// Releases without hooks take the capability refuse for the enforcement of limits.
-func TestHooks_ClaimNothingThatAnOlderControlPlaneKnows(t *testing.T) {
-	t.Parallel()
-	for _, e := range []Endpoint{NewAgentHooks(false), NewAnthropicHooks("acme")} {
-		sent := Beat{Revision: 7, Endpoints: []Endpoint{e}}.Withhold()
-		if sent.Revision != 0 || slices.Contains(e.Capabilities, CanRefuse) || e.Lacks(CanRefuse) {
-			t.Errorf("%s reports revision %d with %v", e.Type, sent.Revision, e.Capabilities)
-		}
 	}
 }

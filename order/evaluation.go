@@ -1,9 +1,5 @@
 package order
 
-// FeatureEvaluations is the feature of gateways that serve a Probe with an Evaluation. No other
-// gateway may be sent one.
-const FeatureEvaluations = "evaluations"
-
 // Evaluation makes a signed call a real one: it goes to the provider, as EvalOrg, whatever the
 // statement says about its caller. The exception is valid for this call alone and is in no order, so no
 // other call can get it.

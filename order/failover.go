@@ -13,10 +13,6 @@ const (
 	CauseFailing   = "failing"   // the provider answers 5xx, cannot be reached, or says that the account has no credit
 )
 
-// FeatureRestrictedFailover is in Beat.Features of a gateway on which a request keeps the restrictions of the model
-// that it asked for when it goes to a fallback that no operator chose.
-const FeatureRestrictedFailover = "restricted_failover"
-
 // MaxFailovers limits Beat.Failovers.
 const MaxFailovers = 1000
 
@@ -44,12 +40,6 @@ func DescribeCause(cause string) string {
 	return "the provider is failing"
 }
 
-// FeatureResults is in Beat.Features of a gateway that reports what each caller got, and which requests still wait.
-const FeatureResults = "results"
-
-// FeatureOutages is in Beat.Features of a gateway that reads Lease.Outages, and reports stalled and empty responses.
-const FeatureOutages = "outages"
-
 // MaxWaiting limits Beat.Waiting.
 const MaxWaiting = 1000
 
@@ -64,7 +54,6 @@ type Waiting struct {
 	Seconds   int64  `json:"seconds"`              // for which they have waited at least
 	Count     int64  `json:"count"`
 
-	// Only gateways with FeatureOutages send these.
 	Route      string `json:"route,omitempty"`      // as in the signal traffic.calls
 	Lane       string `json:"lane,omitempty"`       // likewise
 	HasContent bool   `json:"has_content,omitzero"` // Their streams have stalled after their first content.

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-
-	"andon/correction"
 )
 
 // Step is the result of offering an order to a Follower.
@@ -35,7 +33,7 @@ const tailLimit = 256
 const itemsPerTailOrder = 8
 
 // Follower is a gateway's copy of what is in force: the last valid state, the signed orders
-// since, and the emergency orders that the control plane has not adopted yet. Offer and Resync
+// since, and the emergency orders that the control plane has not adopted yet. Offer and FinishDownload
 // change the state in memory, and Persist makes it durable. Call Persist before acknowledging a
 // revision.
 //
@@ -98,7 +96,7 @@ func (f *Follower) setState(s splitState, by PublicKey) {
 
 // Damage describes the broken data that OpenFollower found on disk and ignored; nil if there
 // was none. The state may then be older than the one accepted last, so the caller should treat
-// its lease as expired until a Resync.
+// its lease as expired until it has downloaded the state.
 func (f *Follower) Damage() error { return f.damage }
 
 // Lost reports whether the damage may have removed an accepted correction: the tail, an
@@ -136,13 +134,6 @@ func (f *Follower) OfferWith(signed []byte, accept func(o *Order, head Hash)) (S
 	case o.Revision == f.state.Revision && o.Empty():
 		return Duplicate, nil // a reminder for gateways that did not apply this revision
 	}
-	for i := range o.Put {
-		if c := &o.Put[i]; c.Needs != nil {
-			if lacks := c.Lacks(correction.KnownNeeds()); lacks != nil {
-				return 0, fmt.Errorf("cannot apply policy revision %d, because correction %s needs %v, which this version of Andon lacks (the full policy has a substitute): %w", o.Revision, c.ID, lacks, ErrMismatch)
-			}
-		}
-	}
 	next, err := f.state.applyOrder(&o, head)
 	if err != nil {
 		return 0, err
@@ -155,10 +146,6 @@ func (f *Follower) OfferWith(signed []byte, accept func(o *Order, head Hash)) (S
 	f.dropAdopted()
 	return Applied, nil
 }
-
-// Resync replaces the state by a signed one. It refuses an older revision, or the same revision
-// with another head, with [ErrRollback].
-func (f *Follower) Resync(signed []byte) error { return f.resync(signed, nil) }
 
 // Emergencies returns the emergency orders in force, by id: accepted, and not yet adopted by
 // the control plane. They have the form of [Emergency.Unadopted]. The result is read-only.
@@ -229,7 +216,7 @@ func (f *Follower) dropAdopted() {
 	f.dropTaken()
 }
 
-// Persist makes all changes by Offer and Resync durable. Call it before acknowledging a
+// Persist makes all changes by Offer and FinishDownload durable. Call it before acknowledging a
 // revision. After an error it can be called again; what was durable before still is.
 func (f *Follower) Persist() error {
 	// Write the successions first: without them, what the new keys signed could not be verified

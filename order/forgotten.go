@@ -38,7 +38,8 @@ type Descent struct {
 	State    Position `json:"state"`    // position of the state that this was sent with
 	Descends bool     `json:"descends"` // the state descends from the gateway's, or has taken over what is missing
 
-	Term uint64 `json:"term,omitzero"` // as in Lease
+	Term     uint64 `json:"term,omitzero"`     // as in Lease
+	Protocol int    `json:"protocol,omitzero"` // as in Lease: only if the request stated one
 
 	// If it does not descend: what the control plane itself has done since the gateway's state
 	// was issued, so that the gateway does not take it for lost.
@@ -47,14 +48,14 @@ type Descent struct {
 	Revoked []string                `json:"revoked,omitempty"` // hashes of callers' keys that were revoked
 }
 
-// WithDescent returns a signed state as it is sent to a gateway that has named its position:
+// WithDescent returns a signed state as it is sent to a gateway:
 // followed by a line with the signed descent, and then the checkpoint, if there is one.
 func WithDescent(state, descent, checkpoint []byte) []byte {
 	return WithCheckpoint(slices.Concat(state, []byte("\n"), descent), checkpoint)
 }
 
 // CutDescent splits the data after a signed state into the signed descent and the checkpoint.
-// descent is nil if there is none, since the control plane is older.
+// descent is nil if there is none.
 func CutDescent(behind []byte) (descent, checkpoint []byte) {
 	if len(behind) == 0 || behind[0] != '{' { // a checkpoint begins with the name of its log
 		return nil, behind
@@ -263,15 +264,15 @@ func covers(a, b *correction.Correction) bool {
 	if len(a.Returned) > 0 && slices.ContainsFunc(b.Returned[len(a.Returned):], func(cl correction.Clause) bool { return cl.Cap != nil }) {
 		return false // the newest clause sets the cap, also for callers whom a gives back
 	}
-	if a.UsersTakenOut(b) != nil && within(b.Needs, a.Needs) {
+	if a.UsersTakenOut(b) != nil {
 		wider := *b
-		wider.Scope.Users, wider.Needs = a.Scope.Users, a.Needs
+		wider.Scope.Users = a.Scope.Users
 		b = &wider
 	}
 	plain := func(c *correction.Correction) string {
 		p := c.Keeping(func(*correction.Clause) bool { return false }).Without(correction.NoteField)
 		p.LegalOrder = c.LegalOrder // the only note that changes the status of a refusal
-		p.Links, p.Acknowledged = nil, nil
+		p.Links, p.Acknowledged, p.Needs = nil, nil, nil
 		p.ReviewBy, p.ExpiresAt, p.AppliedAt = time.Time{}, time.Time{}, time.Time{}
 		text, err := canonical(&p)
 		if err != nil {
@@ -355,8 +356,7 @@ func (s *State) With(kept []*Kept) *State {
 }
 
 // SubjectForgotten is the subject on which a gateway sends what the control plane has lost:
-// gateway → control, request [ForgottenRequest] → [ForgottenAnswer]. Only gateways that have
-// received a [Descent] use it.
+// gateway → control, request [ForgottenRequest] → [ForgottenAnswer].
 const SubjectForgotten = "andon.forgotten"
 
 // ForgottenRequest holds a gateway's state, a part of a list that the state names, or the

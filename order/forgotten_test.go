@@ -55,7 +55,7 @@ func TestCutDescent(t *testing.T) {
 	}
 }
 
-func TestCovers_EndsStagesAndNeeds(t *testing.T) {
+func TestCovers_EndsAndStages(t *testing.T) {
 	t.Parallel()
 	type c = correction.Correction
 	first := correction.Clause{Stage: "1", Scope: correction.Scope{Orgs: []string{"acme"}}}
@@ -72,12 +72,7 @@ func TestCovers_EndsStagesAndNeeds(t *testing.T) {
 		"it has another acknowledgement":     {c{Acknowledged: []string{"a"}}, c{}, false},
 		"it has another stage":               {c{Returned: []correction.Clause{second}}, c{Returned: []correction.Clause{first}}, false},
 		"it lacks a stage without a cap":     {c{Returned: []correction.Clause{first}}, c{Returned: []correction.Clause{first, second}}, true},
-		"it has more users, but lacks a need": {
-			c{Scope: correction.Scope{Users: []string{"u1", "u2"}}},
-			c{Scope: correction.Scope{Users: []string{"u1"}}, Needs: []string{correction.NeedsQuiet}},
-			false,
-		},
-		"neither can be encoded": {c{ID: notUTF8}, c{ID: notUTF8}, false},
+		"neither can be encoded":             {c{ID: notUTF8}, c{ID: notUTF8}, false},
 	} {
 		expectEqual(t, name, covers(&row.restored, &row.held), row.want)
 	}

@@ -11,10 +11,6 @@ const (
 	SubjectRelease = "andon.release" // control → gateways: signed Release
 )
 
-// FeatureConfirmedHolds is in Beat.Features of a gateway that reports Hold.Outcome, and that refuses its held
-// requests when their filter ends. Earlier gateways let them pass then.
-const FeatureConfirmedHolds = "confirmed_holds"
-
 // The ways in which a hold ends.
 const (
 	HoldAllowed     = "allowed"      // by an operator
@@ -25,7 +21,7 @@ const (
 
 	// Only the control plane reports these two.
 	HoldUnknown = "unknown" // the gateway never said how the hold ended
-	HoldEscaped = "escaped" // a gateway without FeatureConfirmedHolds may have let it pass when its filter ended
+	HoldEscaped = "escaped" // a gateway of release 0.3 or earlier may have let it pass when its filter ended
 )
 
 // TypeRelease is the payload type of a Release.
@@ -35,7 +31,7 @@ const TypeRelease = "application/vnd.andon.release+json"
 // repeats the message every two seconds while the request waits; when the messages stop, the
 // wait is over. The excerpt is only for the decision and is not stored. When the wait ends,
 // the gateway sends a last message in which Until equals Since, and repeats that for each
-// further Release. Without FeatureConfirmedHolds, it sends one only if there was no decision.
+// further Release.
 type Hold struct {
 	ID         string    `json:"id"`
 	Gateway    string    `json:"gateway"`

@@ -18,12 +18,6 @@ import (
 // position in another history, with the name that [Position.Name] returns.
 const keptDir = "forgotten"
 
-// ResyncAfter is [Follower.Resync] for a state that comes with a Descent. If the state does not
-// descend from the current one, what is missing in it stays in force (see [Follower.InForce])
-// until a state's Adopted says that the control plane has taken it over. [ErrMismatch] means
-// that d does not match the current state: request the state again.
-func (f *Follower) ResyncAfter(signed []byte, d Descent) error { return f.resync(signed, &d) }
-
 // keepMissing keeps in force what the current state has, and a state of another history lacks.
 func (f *Follower) keepMissing(s *State, d *Descent) {
 	hashes := func(list []string) func(*Key) bool {

@@ -175,7 +175,7 @@ func TestACorrectionDoesNotCoverALaterStageWithACap(t *testing.T) {
 
 func TestACorrectionCoversItselfWithFewerUsers(t *testing.T) {
 	all, fewer := stop("c-1"), stop("c-1")
-	all.Scope.Users, all.Needs, fewer.Scope.Users = []string{"ann", "~0000000000000001"}, []string{correction.NeedsPseudonyms}, []string{"ann"}
+	all.Scope.Users, all.Needs, fewer.Scope.Users = []string{"ann", "~0000000000000001"}, []string{"user.pseudonym"}, []string{"ann"}
 	if !covers(&all, &fewer) || covers(&fewer, &all) {
 		t.Error("only the one with more users covers the other")
 	}

@@ -117,7 +117,7 @@ func signer(seed []byte) Signer {
 
 // keyBytes never includes text in its errors, since it may be a secret.
 func keyBytes(text, prefix string, size int) ([]byte, error) {
-	rest, ok := strings.CutPrefix(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")), prefix)
+	rest, ok := strings.CutPrefix(strings.TrimSpace(text), prefix)
 	if !ok {
 		return nil, fmt.Errorf("the key must begin with %q", prefix)
 	}

@@ -2,8 +2,7 @@ package order
 
 import "time"
 
-// The subjects on which the control plane finds related callers. Gateways of earlier releases do
-// not use them; see Knows.Related.
+// The subjects on which the control plane finds related callers.
 const (
 	SubjectTraits     = "andon.traits"      // control → gateways, request TraitsAsk → Traits
 	SubjectLike       = "andon.like"        // control → gateways, request LikeAsk → Likeness
@@ -68,7 +67,7 @@ type KnownCaller struct {
 
 	Similar int64 `json:"similar,omitzero"` // in Likeness: the prompts that reach LikeAsk.CountFrom
 
-	// The times of the first and the last of these prompts. Older gateways omit them.
+	// The times of the first and the last of these prompts.
 	FirstSimilar time.Time `json:"first_similar,omitzero"`
 	LastSimilar  time.Time `json:"last_similar,omitzero"`
 }
@@ -103,11 +102,9 @@ type TraitsAsk struct {
 	Correction string      `json:"correction,omitempty"` // also the callers that it reaches
 	Since      time.Time   `json:"since"`                // leaves out traits that callers had only before
 	Prompts    bool        `json:"prompts,omitzero"`     // also the marks of their prompts
+	Whole      bool        `json:"whole,omitzero"`       // always set, because a gateway of release 0.7 would otherwise merge the prompts
 	Before     time.Time   `json:"before,omitzero"`      // when they were blocked: prompts before that get at least half of the marks
-	Common     bool        `json:"common,omitzero"`      // keep the places that an application's own text fills
 
-	// Older gateways ignore the following.
-	Whole       bool       `json:"whole,omitzero"`   // with Prompts: answer with Traits.Whole instead of Traits.Prompts
 	Secrets     bool       `json:"secrets,omitzero"` // with Whole: include the secrets of the keys
 	Sample      *SampleAsk `json:"sample,omitempty"`
 	Fingerprint string     `json:"fingerprint,omitempty"` // the hash of a filter's fingerprint that the control plane has lost
@@ -118,8 +115,6 @@ type Traits struct {
 	Gateway string        `json:"gateway"`
 	Callers []KnownCaller `json:"callers,omitempty"`
 	More    bool          `json:"more,omitzero"` // there are more callers than MaxLikeSubjects
-	Prompts []Marks       `json:"prompts,omitempty"`
-	AppText bool          `json:"app_text,omitzero"` // places were left out that an application's own text fills
 
 	Whole       []Prompt `json:"whole,omitempty"` // from these the control plane chooses what to compare
 	Sample      []Prompt `json:"sample,omitempty"`
@@ -138,11 +133,11 @@ type LikeAsk struct {
 
 	Whole []Marks `json:"whole,omitempty"` // each prompt behind Prompts, with its template
 
-	// CountFrom asks to count each caller's prompts that agree in this many places. Older gateways ignore it.
+	// CountFrom asks to count each caller's prompts that agree in this many places.
 	CountFrom int `json:"count_from,omitzero"`
 
 	// UsersOf asks to also list the users of this application who have a stored prompt under a key of Prompts, with
-	// CommonOnly set. Older gateways ignore it.
+	// CommonOnly set.
 	UsersOf *CallerRef `json:"users_of,omitempty"`
 }
 

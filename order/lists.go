@@ -56,7 +56,7 @@ type ListRequest struct {
 	Chunk  int  `json:"chunk"` // from 1; 0 is the manifest, whose hash the digest is
 
 	// Length, if it is not 0, asks for only so many bytes of a chunk, from Offset on. The control plane
-	// does not check them against the chunk's hash. An older one ignores both, and sends the whole chunk.
+	// does not check them against the chunk's hash.
 	Offset int `json:"offset,omitzero"`
 	Length int `json:"length,omitzero"`
 }

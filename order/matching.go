@@ -7,9 +7,6 @@ import (
 	"andon/correction"
 )
 
-// FeatureMatching is the feature of gateways that answer a MatchingAsk.
-const FeatureMatching = "matching"
-
 // Limits of a MatchingAsk and its answer.
 const (
 	MaxMatchingSubjects     = 16

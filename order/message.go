@@ -9,7 +9,7 @@ import (
 // The subjects on the bus, with sender, receiver and messages.
 const (
 	SubjectOrder     = "andon.order"     // control → all: signed Order
-	SubjectSync      = "andon.sync"      // gateway → control, request "" → signed State
+	SubjectSync      = "andon.sync"      // gateway → control, SyncRequest → signed State and Descent
 	SubjectBeat      = "andon.beat"      // gateway → control, request Beat → signed Lease
 	SubjectAck       = "andon.ack"       // gateway → control: Ack
 	SubjectEmergency = "andon.emergency" // gateway → control: signed Emergency
@@ -30,46 +30,44 @@ type Beat struct {
 	Live        int64    `json:"live"`  // number of requests running now
 	Stale       bool     `json:"stale"` // its lease has run out, so the models' on_stale settings apply
 	Version     string   `json:"version,omitempty"`
-	Features    []string `json:"features,omitempty"`
+	Protocol    int      `json:"protocol,omitzero"`     // see [Protocol]
 	Emergencies []string `json:"emergencies,omitempty"` // emergency orders that are in force and not yet adopted
 	Error       string   `json:"error,omitempty"`       // why it does not enforce the current revision
 	Notice      string   `json:"notice,omitempty"`      // another problem there, which does not prevent it from enforcing orders
 	Models      []string `json:"models,omitempty"`
 
-	// Clock is the gateway's time, which ignores a jump back of its machine's clock. Older gateways do not send it.
+	// Clock is the gateway's time, which ignores a jump back of its machine's clock.
 	Clock time.Time `json:"clock,omitzero"`
 
-	// UpstreamsDown is set if Notice says only that upstreams cannot be reached. Older gateways do not send it.
+	// UpstreamsDown is set if Notice says only that upstreams cannot be reached.
 	UpstreamsDown bool `json:"upstreams_down,omitzero"`
 
 	// HasBadKeyFile is set if the key_file of an upstream cannot be read, or the provider rejects its new key. The
-	// gateway then uses an earlier key, which a restart would lose. Older gateways do not send it.
+	// gateway then uses an earlier key, which a restart would lose.
 	HasBadKeyFile bool `json:"bad_key_file,omitzero"`
 
 	// Issuers has the identity providers whose tokens the gateway accepts, at most MaxIssuers. LacksIssuerKeys is set if
-	// it has no keys of one of them, or has not been able to renew them for minutes. Older gateways send neither.
+	// it has no keys of one of them, or has not been able to renew them for minutes.
 	Issuers         []Issuer `json:"issuers,omitempty"`
 	LacksIssuerKeys bool     `json:"lacks_issuer_keys,omitzero"`
 
-	Overload *Overload `json:"overload,omitempty"` // nil: there was none within OverloadWindow, or the gateway is older
+	Overload *Overload `json:"overload,omitempty"` // nil: there was none within OverloadWindow
 
-	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
+	// Crashes counts the starts within CrashWindow that followed no orderly shutdown.
 	Crashes int `json:"crashes,omitzero"`
 
-	// IsNew means that the gateway is a pod that serves nothing until a control plane has confirmed its policy. Older
-	// gateways do not send it.
+	// IsNew means that the gateway is a pod that serves nothing until a control plane has confirmed its policy.
 	IsNew bool `json:"new,omitzero"`
 
-	// IsFinal means that the gateway has stopped serving, so Hits is complete. Older gateways do not send it.
+	// IsFinal means that the gateway has stopped serving, so Hits is complete.
 	IsFinal bool `json:"final,omitzero"`
 
 	// SpreadSessions counts the agent sessions of the last hour that came back after tool calls at another gateway.
 	SpreadSessions int `json:"spread_sessions,omitzero"`
 
-	// UncheckedCalls is zero if the gateway has checked all recent tool calls. Older gateways do not send it.
+	// UncheckedCalls is zero if the gateway has checked all recent tool calls.
 	UncheckedCalls UncheckedCalls `json:"unchecked_calls,omitzero"`
 
-	// Older gateways send neither of these. They enforce, and have one proxy with all capabilities.
 	Mode      string     `json:"mode,omitempty"`      // ModeEnforce or ModeObserve
 	Endpoints []Endpoint `json:"endpoints,omitempty"` // at most MaxEndpoints
 	Withheld  *Withheld  `json:"withheld,omitempty"`  // see Beat.Withhold
@@ -94,17 +92,16 @@ type Beat struct {
 	Served   []ServedVersion   `json:"served,omitempty"`   // each is repeated in several heartbeats
 	Settings map[string]string `json:"settings,omitempty"` // digests of its configuration, by setting, such as "models.gpt-x"
 
-	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
+	Knows *Knows `json:"knows,omitempty"` // what it can know about callers
 
-	Probing *Probing `json:"probing,omitempty"` // how probes reach it; older gateways do not send it
+	Probing *Probing `json:"probing,omitempty"` // how probes reach it
 
 	Witness Witness  `json:"witness,omitzero"` // which checkpoints of the ledger it has seen
 	Forks   []Fork   `json:"forks,omitempty"`  // at most MaxForks: other gateways that saw another history
 	Peers   []string `json:"peers,omitempty"`  // at most MaxPeers: gateways whose witness keys it needs
 
-	Shadows map[string]int64 `json:"shadows,omitempty"` // by id, at most MaxShadows: calls since its start that shadow corrections would have affected
-	Hits    map[string]Hits  `json:"hits,omitempty"`    // the same for all corrections
-	Started time.Time        `json:"started,omitzero"`  // when it began to count; older gateways do not send it
+	Hits    map[string]Hits `json:"hits,omitempty"`   // by correction, at most MaxHits: the calls since its start
+	Started time.Time       `json:"started,omitzero"` // when it began to count
 
 	Stages map[string]Stage `json:"stages,omitempty"` // by name, at most MaxStages: the stages of restorations in its order
 
@@ -118,9 +115,9 @@ type Beat struct {
 	PinMismatches []PinMismatch `json:"pin_mismatches,omitempty"` // at most MaxPinMismatches
 	Failovers     []Failover    `json:"failovers,omitempty"`      // at most MaxFailovers
 
-	Output *OutputTotals `json:"output,omitempty"` // older gateways do not send it
+	Output *OutputTotals `json:"output,omitempty"`
 
-	Waiting []Waiting `json:"waiting,omitempty"` // at most MaxWaiting; see FeatureResults
+	Waiting []Waiting `json:"waiting,omitempty"` // at most MaxWaiting
 }
 
 // Knows says what a gateway can know about its callers.
@@ -128,22 +125,19 @@ type Knows struct {
 	Identity  string `json:"identity"`            // keys | header | open: how callers are identified
 	Countries bool   `json:"countries,omitempty"` // it can find the country of an address
 	Surface   string `json:"surface,omitempty"`   // the surface of its callers, unless their key names another
-	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
-	Related   bool   `json:"related,omitempty"`   // it answers TraitsAsk, LikeAsk and NameAsk
-	Previews  bool   `json:"previews,omitempty"`  // it answers PreviewsAsk
 	Failover  bool   `json:"failover,omitempty"`  // it has models that can fail over, and reads Lease.Retries
 
-	CheckModels bool `json:"check_models,omitempty"` // it knew the model of every recent check at its hooks, or got none; older gateways do not say
+	CheckModels bool `json:"check_models,omitempty"` // it knew the model of every recent check at its hooks, or got none
 	CallModels  bool `json:"call_models,omitempty"`  // the same, except for prompts that a check of the call to the model follows
 
 	Pseudonyms  string `json:"pseudonyms,omitempty"`  // id of the key with which it makes pseudonyms
-	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff; older gateways cannot record them
+	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff
 
-	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store; older gateways do not send it
-	RecordStore     string `json:"record_store,omitempty"`     // ID of its request records, which a lost disk changes; older gateways do not send it
+	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store
+	RecordStore     string `json:"record_store,omitempty"`     // ID of its request records, which a lost disk changes
 
-	RecordKeepSeconds   int64 `json:"record_keep_seconds,omitzero"`   // gateway.record.keep; 0 if it records nothing or is older
-	RecoveryCheckMillis int64 `json:"recovery_check_millis,omitzero"` // gateway.recovery_checks; 0 if they are off or the gateway is older
+	RecordKeepSeconds   int64 `json:"record_keep_seconds,omitzero"`   // gateway.record.keep; 0 if it records nothing
+	RecoveryCheckMillis int64 `json:"recovery_check_millis,omitzero"` // gateway.recovery_checks; 0 if they are off
 }
 
 // Hits counts the calls that a correction has refused, limited or changed, or in shadow mode
@@ -153,22 +147,22 @@ type Hits struct {
 	Users int64     `json:"users,omitzero"` // their end users, an estimate with a standard error of 3 %; 0: not known
 	Last  time.Time `json:"last"`
 
-	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the 60 seconds before the heartbeat; older gateways do not send it
+	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the 60 seconds before the heartbeat
 
-	Endpoints []string `json:"endpoints,omitempty"` // types of the endpoints at which the calls arrived; older gateways do not send them
+	Endpoints []string `json:"endpoints,omitempty"` // types of the endpoints at which the calls arrived
 
 	Rules RuleCounts `json:"rules,omitempty"` // the built-in rules of a filter that have matched
 
-	// Of a filter in shadow mode. Gateways of release 0.6 or earlier send neither, and have the unchecked calls in Calls.
+	// Of a filter in shadow mode.
 	Checked   int64 `json:"checked,omitzero"`   // calls that its classifier has judged
 	Unchecked int64 `json:"unchecked,omitzero"` // calls on which it was not tried
 
-	Reviews SessionReviews `json:"session_reviews,omitzero"` // with FeatureReviewLapses, also those from before the gateway's start
+	Reviews SessionReviews `json:"session_reviews,omitzero"` // also those from before the gateway's start
 	Lapses  []ReviewLapse  `json:"review_lapses,omitempty"`
 }
 
-// MaxShadows limits the corrections in Beat.Shadows and in Beat.Hits.
-const MaxShadows = 1000
+// MaxHits limits the corrections in Beat.Hits.
+const MaxHits = 1000
 
 // MaxModelNames limits the aliases and versions in one Beat, for all models together. A gateway
 // that has more sends none.
@@ -177,23 +171,22 @@ const MaxModelNames = 4096
 // ModelNames holds the names by which a gateway's callers reach a model.
 type ModelNames struct {
 	Name     string            `json:"name"`
-	Current  string            `json:"current,omitempty"`  // the version that Name means; older gateways do not send it
+	Current  string            `json:"current,omitempty"`  // the version that Name means
 	Base     string            `json:"base,omitempty"`     // the model that it is derived from
 	Fallback string            `json:"fallback,omitempty"` // the model that answers while it is stopped
-	Wire     string            `json:"wire,omitempty"`     // the API by which callers reach it: openai, anthropic, gemini, all; older gateways do not send it
-	OnStale  string            `json:"on_stale,omitempty"` // hold, refuse or fallback: what applies once the lease has run out; older gateways do not send it
+	Wire     string            `json:"wire,omitempty"`     // the API by which callers reach it: openai, anthropic, gemini, all
+	OnStale  string            `json:"on_stale,omitempty"` // hold, refuse or fallback: what applies once the lease has run out
 	Aliases  []string          `json:"aliases,omitempty"`  // other names of the model itself
 	Versions map[string]string `json:"versions,omitempty"` // by name: the version that it means
 	Others   bool              `json:"others,omitempty"`   // unknown names are treated as this model
 
 	SameAs string `json:"same_as,omitempty"` // the model that this entry serves, if other sellers may serve it too
 
-	Sources     []ModelSource `json:"sources,omitempty"`      // older gateways do not send them
+	Sources     []ModelSource `json:"sources,omitempty"`
 	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's
 
-	Price *Price `json:"price,omitempty"` // older gateways do not send it
+	Price *Price `json:"price,omitempty"`
 
-	// Older gateways do not send the following.
 	BaseVersion string `json:"base_version,omitempty"` // the version or fine-tune of SameAs that this entry serves
 	Format      string `json:"format,omitempty"`       // of request bodies on a cloud's routes that differ by maker
 	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
@@ -204,29 +197,29 @@ type ModelNames struct {
 
 	Former *correction.FormerName `json:"former,omitempty"` // what an earlier release derived from its ID, if that differs
 
-	FailsOverIfFailing   bool `json:"fails_over_if_failing,omitzero"`   // it has on_failing: fallback; older gateways do not say
-	FailsOverIfWithdrawn bool `json:"fails_over_if_withdrawn,omitzero"` // it has on_withdrawn: fallback; older gateways do not say
+	FailsOverIfFailing   bool `json:"fails_over_if_failing,omitzero"`   // it has on_failing: fallback
+	FailsOverIfWithdrawn bool `json:"fails_over_if_withdrawn,omitzero"` // it has on_withdrawn: fallback
 
-	Upstream string `json:"upstream,omitempty"` // the name of its upstream; older gateways do not send it
-	OnAzure  bool   `json:"on_azure,omitzero"`  // its upstream takes the names of deployments, and not of versions; older gateways do not say
+	Upstream string `json:"upstream,omitempty"` // the name of its upstream
+	OnAzure  bool   `json:"on_azure,omitzero"`  // its upstream takes the names of deployments, and not of versions
 
-	VersionPrices map[string]*Price `json:"version_prices,omitempty"` // of the listed versions whose price is not Price; older gateways do not send them
+	VersionPrices map[string]*Price `json:"version_prices,omitempty"` // of the listed versions whose price is not Price
 
-	DeprecationDate string `json:"deprecation_date,omitempty"` // from the price table, such as 2027-03-31; older gateways do not send it
+	DeprecationDate string `json:"deprecation_date,omitempty"` // from the price table, such as 2027-03-31
 
 	// These are set only if the gateway has several accounts at the server of Upstream. Each is the name of an upstream,
-	// so neither says anything about a credential. Gateways of release 0.6 or earlier send neither.
+	// so neither says anything about a credential.
 	Account  string `json:"account,omitempty"`  // the first upstream by name with the same server and the same credentials
 	Provider string `json:"provider,omitempty"` // the first upstream by name with the same server
 
-	Region string `json:"region,omitempty"` // the AWS region, Vertex AI location or inference_geo of its upstream; older gateways do not send it
+	Region string `json:"region,omitempty"` // the AWS region, Vertex AI location or inference_geo of its upstream
 }
 
 // The phases of an Ack.
 const (
 	PhaseAccepted  = "accepted"  // verified and stored on disk
 	PhaseEnforcing = "enforcing" // in force, and everything that it forbids has ended
-	PhaseLimited   = "limited"   // like PhaseEnforcing, from a gateway that lacks capabilities; older control planes ignore it
+	PhaseLimited   = "limited"   // like PhaseEnforcing, from a gateway that lacks capabilities
 	PhaseRefused   = "refused"   // not enforced; Error says why
 )
 
@@ -255,7 +248,7 @@ const (
 type ExplainRequest struct {
 	RequestID string `json:"request_id"`
 	All       bool   `json:"all,omitempty"`  // gateways that do not know the request answer, too, with a Decision that has only their name
-	Files     bool   `json:"files,omitzero"` // also look in the files of older requests; older gateways ignore it
+	Files     bool   `json:"files,omitzero"` // also look in the files of older requests
 }
 
 // Decision is a gateway's record of a request that a correction affected. It has no prompt text
@@ -274,7 +267,7 @@ type Decision struct {
 	Status      int       `json:"status,omitempty"`
 	Corrections []string  `json:"corrections"`
 	ServedBy    string    `json:"served_by,omitempty"`
-	Detail      string    `json:"detail,omitempty"` // the cause, as the caller was told; older gateways do not send it
+	Detail      string    `json:"detail,omitempty"` // the cause, as the caller was told
 
 	// As in RecordedRequest, once the request has ended.
 	Session         string       `json:"session,omitempty"`

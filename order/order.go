@@ -100,12 +100,9 @@ type Order struct {
 	PutLists  []ListRef `json:"put_lists,omitempty"`
 	DropLists []string  `json:"drop_lists,omitempty"` // by name
 
-	// Pseudonyms is set if the order changes whom a list with pseudonyms reaches; see MarkPseudonyms.
-	Pseudonyms bool `json:"pseudonyms,omitzero"`
-
-	// DropsSpend is set if Drop has a spend limit whose substitute includes a stop. Older gateways then
-	// reject the order and ask for the state, so that the stop ends too.
-	DropsSpend bool `json:"drops_spend,omitzero"`
+	// These two have no effect, but are part of the hash, so a replay of the ledger must derive them as it always has.
+	Pseudonyms bool `json:"pseudonyms,omitzero"`  // see MarkPseudonyms
+	DropsSpend bool `json:"drops_spend,omitzero"` // Drop has a spend limit with Correction.SubstituteStops
 }
 
 // State is everything in force at one revision. It is signed itself, so that a gateway that
@@ -130,25 +127,26 @@ type Lease struct {
 	At       time.Time           `json:"at"`
 	TTL      correction.Duration `json:"ttl"`
 
+	// Protocol is the control plane's. It is stated only if the heartbeat stated one, because leases are read strictly.
+	Protocol int `json:"protocol,omitzero"`
+
 	Checkpoint string `json:"checkpoint,omitempty"` // the ledger's current checkpoint, signed by its own key
 	LedgerKey  string `json:"ledger_key,omitempty"` // public key of the checkpoint
 
 	Witnesses map[string]string `json:"witnesses,omitempty"` // witness keys of the gateways that the heartbeat asked for; gateways without one are missing
 
 	// Unwatched names unproven stages that the gateway has to close, since a breach could not be written to the
-	// ledger, or counts are lacking. It has only stages that the heartbeat has reported, so a gateway without stages
-	// never gets it.
+	// ledger, or counts are lacking. It has only stages that the heartbeat has reported.
 	Unwatched []string `json:"unwatched,omitempty"`
 
 	// Retries has a number for each model that operators have retried. A gateway ends its failover of a model when
 	// that number changes. Only gateways with Knows.Failover get it.
 	Retries map[string]uint64 `json:"retries,omitempty"`
 
-	// Outages names the gateway's models that have an outage. Only gateways with FeatureOutages get it.
+	// Outages names the gateway's models that have an outage.
 	Outages []string `json:"outages,omitempty"`
 
-	// Mode repeats ModeObserve, so that an observing gateway can tell that the control plane knows its mode. Other
-	// gateways never get it.
+	// Mode repeats ModeObserve. An observing gateway of release 0.7 accepts no lease without it.
 	Mode string `json:"mode,omitempty"`
 
 	// ModeRecorded is the Boot of the heartbeat's last ModeChange, once the audit log has all of them. A gateway
@@ -158,15 +156,14 @@ type Lease struct {
 	// Withheld says why a new pod must not serve with this revision yet. Only a heartbeat with IsNew gets it.
 	Withheld string `json:"withheld,omitempty"`
 
-	// SharesJobs says that the control plane shares background jobs, and doubts a correction while one may still run.
-	// Only gateways with FeatureSharedJobs get it.
+	// SharesJobs is always set. Without it, a gateway of release 0.7 cancels its background jobs when it leaves.
 	SharesJobs bool `json:"shares_jobs,omitzero"`
 
-	// StoresRequests says that the control plane fetches request records for ClickHouse. Only gateways with
-	// FeatureRecordDelivery get it.
+	// StoresRequests says that the control plane fetches request records for ClickHouse. Only gateways that
+	// record requests get it.
 	StoresRequests bool `json:"stores_requests,omitzero"`
 
-	// Control planes that share a database send these, and only to gateways with FeatureTerms.
+	// Control planes that share a database send these.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys
 }

@@ -311,24 +311,6 @@ func TestReminderAsksForTheState(t *testing.T) {
 	offer(t, follower, signed, Duplicate)
 }
 
-func TestStateForFeatures(t *testing.T) {
-	spared := correction.Correction{ID: "c-2", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Needs: []string{"except.or"},
-		Except: &correction.Scope{Orgs: []string{"acme"}, Or: []correction.Scope{{Tiers: []string{"gold"}}, {Lists: []string{"vip"}}}}}
-	plain := correction.Correction{ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}}
-	s := State{Revision: 7, Head: Hash{1}, Corrections: []*correction.Correction{&plain, &spared}}
-	if s.For(correction.KnownNeeds()) != &s {
-		t.Error("a gateway with all features gets a copy")
-	}
-	old := s.For(nil)
-	if old.Revision != 7 || old.Head != s.Head || old.Corrections[0] != &plain || s.Corrections[1] != &spared {
-		t.Errorf("more than the correction was replaced: %+v", old)
-	}
-	got := old.Corrections[1]
-	if want := `(org in ["acme"]) || (tier in ["gold"])`; got.Except == nil || got.Except.When != want || got.Needs != nil || got.Except.Or != nil {
-		t.Errorf("got %+v, want an except when %s", got, want)
-	}
-}
-
 // expectError checks that err contains a phrase, or that it is nil if the phrase is empty.
 func expectError(t testing.TB, err error, phrase string) {
 	t.Helper()

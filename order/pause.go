@@ -12,9 +12,6 @@ const (
 	SubjectPauses = "andon.pauses" // gateway → control: request PauseSync → PauseSyncReply
 )
 
-// FeatureTextUsers is in Beat.Features of a gateway that names the end users of paused sessions and system prompts.
-const FeatureTextUsers = "text_users"
-
 // The limits of pauses.
 const (
 	MaxPauses     = 4096    // at a gateway, and in an installation

@@ -33,11 +33,11 @@ type Preview struct {
 	Undecided int64 `json:"undecided"`        // requests for which the recorded data does not suffice to decide
 	Already   int64 `json:"already"`          // of Requests: already refused, limited or cut by another correction
 	Maybe     int64 `json:"maybe,omitzero"`   // with Others, of Requests: not in Already, but under limits, filters or clamps on sessions of other corrections
-	Others    bool  `json:"others,omitempty"` // the correction is in force, and Already counts what other corrections refuse now; earlier gateways do not send it
+	Others    bool  `json:"others,omitempty"` // the correction is in force, and Already counts what other corrections refuse now
 
 	LiveStreams int64 `json:"live_streams"` // running requests that it would end now
 
-	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel; gateways of release 0.5 or earlier count none
+	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel
 	UncanceledJobs int64 `json:"uncanceled_jobs,omitzero"` // other background jobs that it may refuse, but may not be able to cancel
 
 	Users  Sketch  `json:"users"`
@@ -47,13 +47,13 @@ type Preview struct {
 	ByOrg  []Reach `json:"by_org,omitempty"` // the most affected
 	ByKey  []Reach `json:"by_key,omitempty"` // the most affected keys, and all with a criticality
 
-	Tools []ToolOffered `json:"tools,omitempty"` // tools that the correction names; earlier gateways do not send them
+	Tools []ToolOffered `json:"tools,omitempty"` // tools that the correction names
 
 	// AmbiguousTools were offered under the name SERVER_TOOL of a disabled MCP server, by clients that are not known to
 	// name their tools that way. There are at most MaxToolUses.
 	AmbiguousTools []string `json:"ambiguous_tools,omitempty"`
 
-	Rules *RulePreview `json:"rules,omitempty"` // of a filter with built-in rules; earlier gateways do not send it
+	Rules *RulePreview `json:"rules,omitempty"` // of a filter with built-in rules
 
 	// For an instruction.
 	Unseen     int64 `json:"unseen,omitzero"`     // requests in its scope that cannot carry it
@@ -67,13 +67,9 @@ type Preview struct {
 	Notes   []string `json:"notes,omitempty"`   // assumptions behind the figures, as text
 
 	Incomplete   bool `json:"incomplete,omitzero"`    // the record cannot show all calls that the correction reaches
-	RefusedFirst bool `json:"refused_first,omitzero"` // see NoteRefusedFirst
-	ByEndpoint   bool `json:"by_endpoint,omitzero"`   // the counts consider what each request's endpoint can do; older gateways count as for a proxy
+	RefusedFirst bool `json:"refused_first,omitzero"` // of a limit: recorded calls in its scope never got to it
+	ByEndpoint   bool `json:"by_endpoint,omitzero"`   // the counts consider what each request's endpoint can do
 }
-
-// NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.
-// Programs compare it, so its wording must not change.
-const NoteRefusedFirst = "calls that were refused already, such as by a filter or a block, are left out: a limit does not count them, so it does not slow them down"
 
 // Reach says how much of the traffic of an org, key or model a correction affects.
 type Reach struct {
@@ -83,7 +79,7 @@ type Reach struct {
 	Requests    int64  `json:"requests"` // affected requests
 	Of          int64  `json:"of"`       // all requests
 
-	// Only for models. Older gateways do not send them.
+	// Only for models.
 	NoReroute int64 `json:"no_reroute,omitzero"` // of Requests: at an endpoint that cannot use a fallback
 	OwnFormat int64 `json:"own_format,omitzero"` // of the other Requests: with a body in the format of the model's maker
 

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// SubjectPreviews is for several previews in one question. Gateways of earlier releases do not answer
-// it; see Knows.Previews.
+// SubjectPreviews is for several previews in one question.
 const SubjectPreviews = "andon.previews" // control → gateways, request PreviewsAsk → Previews
 
 // MaxPreviews limits the corrections in a PreviewsAsk.
@@ -21,13 +20,13 @@ type PreviewsAsk struct {
 	Brief       bool             `json:"brief,omitempty"` // leave out Preview.ByKey
 
 	// AllOrgs asks for up to MaxNamedOrgs organizations in Preview.ByOrg, and for those of running requests, which may
-	// repeat a name. Gateways of 0.5 and earlier ignore it.
+	// repeat a name.
 	AllOrgs bool `json:"all_orgs,omitzero"`
 
-	// Cutoffs leaves out the recorded requests that ClickHouse has answered for. It needs FeatureCutoffs.
+	// Cutoffs leaves out the recorded requests that ClickHouse has answered for.
 	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
 
-	// TestDetector names a classifier to which the gateway sends a harmless text. Gateways of 0.6 and earlier ignore it.
+	// TestDetector names a classifier to which the gateway sends a harmless text.
 	TestDetector string `json:"test_detector,omitempty"`
 }
 

@@ -12,7 +12,6 @@ type Price struct {
 	PerRequest     *float64 `json:"per_request,omitzero"`       // of one request on a route that reports no tokens
 	OnlyPerRequest bool     `json:"only_per_request,omitzero"`  // the model has no token prices
 
-	// Older gateways do not send the following, and older control planes ignore them.
 	CacheWrite1hPerM *float64 `json:"cache_write_1h_per_m,omitzero"` // default: twice input_per_m
 	ReasoningPerM    *float64 `json:"reasoning_per_m,omitzero"`      // default: output_per_m
 	AudioInputPerM   *float64 `json:"audio_input_per_m,omitzero"`

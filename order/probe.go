@@ -8,9 +8,6 @@ import (
 // TypeProbe is the payload type of a Probe.
 const TypeProbe = "application/vnd.andon.probe+json"
 
-// FeatureProbes is the feature of gateways that serve probes. No other gateway may be sent one.
-const FeatureProbes = "probes"
-
 // SubjectProbe, with a gateway's name, asks that gateway to send probes to its own listener.
 const SubjectProbe = "andon.probe"
 

@@ -23,6 +23,6 @@ type PromptChange struct {
 	Tools     map[string]string `json:"tools,omitempty"`     // by name: added, removed or changed
 	MoreTools int               `json:"more_tools,omitzero"` // how many did not fit into Tools
 
-	Edit   PromptEdit   `json:"edit,omitzero"` // older gateways do not send it
+	Edit   PromptEdit   `json:"edit,omitzero"`
 	Hashes PromptHashes `json:"hashes,omitzero"`
 }

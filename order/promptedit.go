@@ -114,14 +114,11 @@ type PromptsAsk struct {
 	LinesOf *string `json:"lines_of,omitzero"`
 	File    string  `json:"file,omitempty"` // with LinesOf: a text to take as the earlier prompt
 
-	// Gateways with FeaturePromptSamples also answer one of these instead.
+	// Gateways also answer one of these instead.
 	Samples  *SamplesAsk    `json:"samples,omitzero"`
 	Try      *RollbackTrial `json:"try,omitzero"` // about the first edit
 	Classify *ChangeFilter  `json:"classify,omitzero"`
 }
-
-// FeaturePromptSamples means that a gateway reports samples of system prompts, and can try a rollback.
-const FeaturePromptSamples = "prompt_samples"
 
 // SamplesAsk asks for the samples of system prompts that the control plane has not read yet.
 type SamplesAsk struct {
@@ -138,7 +135,7 @@ type Prompts struct {
 	Samples []PromptSample `json:"samples,omitempty"` // the oldest first
 	Next    uint64         `json:"next,omitzero"`     // the cursor for the next SamplesAsk
 
-	Tried   *TriedRollback      `json:"tried,omitzero"`     // nil: the gateway keeps no texts, or is older
+	Tried   *TriedRollback      `json:"tried,omitzero"`     // nil: the gateway keeps no texts
 	HasEdit map[PromptHash]bool `json:"has_edit,omitempty"` // answers Classify
 }
 

@@ -10,7 +10,7 @@ type RebuiltRequest struct {
 	Body  string `json:"body,omitempty"`
 	Why   string `json:"why,omitempty"` // why it cannot be replayed, without any text of the caller; it then has no body
 
-	Origin *RequestOrigin `json:"origin,omitempty"` // older gateways do not send it
+	Origin *RequestOrigin `json:"origin,omitempty"`
 }
 
 // RequestOrigin says whose erasure applies to a recorded request.

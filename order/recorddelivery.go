@@ -6,9 +6,6 @@ import "time"
 // control → Named(SubjectRecords, gateway), request [RecordsAsk] → [RecordBatch].
 const SubjectRecords = "andon.records"
 
-// FeatureRecordDelivery is in Beat.Features of a gateway that records requests and answers a [RecordsAsk].
-const FeatureRecordDelivery = "record_delivery"
-
 // MaxRecordBatch limits RecordsAsk.MaxBytes. It is small, because heartbeats share a connection with the records.
 const MaxRecordBatch = 256 << 10
 

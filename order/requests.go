@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// The subjects of questions about requests that gateways have recorded. Gateways of earlier
-// releases do not answer them; see Knows.Requests.
+// The subjects of questions about requests that gateways have recorded.
 const (
 	SubjectRequests = "andon.requests" // control → gateways, request RequestsAsk → Requests
 	SubjectTraffic  = "andon.traffic"  // control → gateways, request TrafficAsk → Traffic
@@ -75,7 +74,7 @@ type RecordedRequest struct {
 
 	Declined *bool `json:"declined,omitzero"` // whether the model declined to answer; missing: the response was not checked
 
-	Trouble string `json:"trouble,omitempty"` // empty or stalled; missing: neither, or an older gateway has recorded it
+	Trouble string `json:"trouble,omitempty"` // empty or stalled; missing: neither
 
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 
@@ -104,7 +103,7 @@ type RequestCaller struct {
 	Last      time.Time `json:"last"`
 
 	App   string  `json:"app,omitempty"`  // the application that the API key belongs to
-	Spend float64 `json:"spend,omitzero"` // US dollars at the current prices; older gateways do not send it
+	Spend float64 `json:"spend,omitzero"` // US dollars at the current prices
 }
 
 // Hash identifies the caller in a Sketch. It is the same at every gateway.
@@ -135,43 +134,43 @@ type RequestsAsk struct {
 	After      RequestPlace `json:"after,omitzero"`       // only those that follow this one
 	Oldest     bool         `json:"oldest,omitempty"`     // the oldest first
 	Limit      int          `json:"limit"`                // at most MaxRecordedRequests
-	TraceID    string       `json:"trace_id,omitempty"`   // 32 hexadecimal digits; older gateways ignore it
+	TraceID    string       `json:"trace_id,omitempty"`   // 32 hexadecimal digits
 
-	Usage *UsageAsk `json:"usage,omitempty"` // older gateways ignore it
-	Until time.Time `json:"until,omitzero"`  // requests that ended before then; older gateways ignore it
+	Usage *UsageAsk `json:"usage,omitempty"`
+	Until time.Time `json:"until,omitzero"` // requests that ended before then
 
-	Sessions *SessionsAsk `json:"sessions,omitempty"` // older gateways ignore it
+	Sessions *SessionsAsk `json:"sessions,omitempty"`
 
-	Report *ReportAsk `json:"report,omitempty"` // replaces the rest of the question; older gateways ignore it
+	Report *ReportAsk `json:"report,omitempty"` // replaces the rest of the question
 
-	Scripts *ScriptsAsk `json:"scripts,omitempty"` // replaces the rest of the question; older gateways ignore it
+	Scripts *ScriptsAsk `json:"scripts,omitempty"` // replaces the rest of the question
 
-	Version string        `json:"version,omitempty"` // the configured or the served version; older gateways ignore it
-	Change  *ChangeFilter `json:"change,omitzero"`   // older gateways ignore it
-	Prompts *PromptsAsk   `json:"prompts,omitzero"`  // replaces the rest of the question; older gateways ignore it
+	Version string        `json:"version,omitempty"` // the configured or the served version
+	Change  *ChangeFilter `json:"change,omitzero"`
+	Prompts *PromptsAsk   `json:"prompts,omitzero"` // replaces the rest of the question
 
-	Declined bool `json:"declined,omitzero"` // only requests that the model declined; older gateways ignore it
+	Declined bool `json:"declined,omitzero"` // only requests that the model declined
 
-	Tool string `json:"tool,omitempty"` // a tool that the response called, or a prefix and a star; older gateways ignore it
+	Tool string `json:"tool,omitempty"` // a tool that the response called, or a prefix and a star
 
-	// BudgetMS is how long a gateway may go on searching, from its newest records back into its files. Without it, and
-	// at older gateways, a search reads only the records in memory.
+	// BudgetMS is how long a gateway may go on searching, from its newest records back into its files. Without it,
+	// a search reads only the records in memory.
 	BudgetMS   int64     `json:"budget_ms,omitzero"`
 	FilesSince time.Time `json:"files_since,omitzero"` // no earlier request can match, so earlier files need not be read
 
-	// Cutoffs leaves out the requests that ClickHouse has answered for. It needs FeatureCutoffs.
+	// Cutoffs leaves out the requests that ClickHouse has answered for.
 	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
 	// Cutoff leaves out earlier requests, as Since does, but does not move the slots of Usage. A gateway sets it to
 	// its own entry of Cutoffs.
 	Cutoff time.Time `json:"-"`
 
 	// Export asks the gateways that it names for a page of all their records, including those on
-	// disk, in the order in which they were recorded. Older gateways ignore it.
+	// disk, in the order in which they were recorded.
 	Export map[string]ExportPlace `json:"export,omitempty"`
 
 	Compare *CompareAsk `json:"compare,omitzero"` // asks for a Comparison instead of requests
 
-	Matching *MatchingAsk `json:"matching,omitzero"` // replaces the rest of the question; it needs FeatureMatching
+	Matching *MatchingAsk `json:"matching,omitzero"` // replaces the rest of the question
 }
 
 // Start returns the time from which a complete answer needs records; zero if the question has no start.
@@ -217,14 +216,12 @@ type Requests struct {
 	Requests []RecordedRequest `json:"requests"`
 	Callers  []RequestCaller   `json:"callers"` // of all that match: the MaxRequestCallers with the most requests
 	Distinct int64             `json:"distinct"`
-	TraceID  string            `json:"trace_id,omitempty"` // repeats that of the question, unless the gateway has ignored it
 
-	Until time.Time    `json:"until,omitzero"` // repeats that of the question, unless the gateway has ignored it
-	Next  *ExportPlace `json:"next,omitzero"`  // of an export; nil after its last page
+	Next *ExportPlace `json:"next,omitzero"` // of an export; nil after its last page
 
 	Unread     bool      `json:"unread,omitzero"`      // with Deleted: it still has records before Since, but the budget did not allow reading them
 	Reached    time.Time `json:"reached,omitzero"`     // of an export: when the last request ended that this page has looked at
-	AllCallers *Sketch   `json:"all_callers,omitzero"` // the Hash of every caller, if Callers lacks some; older gateways do not send it
+	AllCallers *Sketch   `json:"all_callers,omitzero"` // the Hash of every caller, if Callers lacks some
 
 	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
 
@@ -257,9 +254,9 @@ type TrafficAsk struct {
 	Slot  int       `json:"slot"`            // seconds: 10, or a multiple of 60
 	Slots int       `json:"slots"`           // at most MaxTrafficSlots
 
-	Baseline *BaselineAsk `json:"baseline,omitempty"` // older gateways ignore it
+	Baseline *BaselineAsk `json:"baseline,omitempty"`
 
-	// Deliver makes a gateway with FeatureDelivery send its signals traffic.calls at once. It answers without counts,
+	// Deliver makes a gateway send its signals traffic.calls at once. It answers without counts,
 	// when the control plane has stored them.
 	Deliver bool `json:"deliver,omitzero"`
 }

@@ -99,7 +99,7 @@ func mergeNames(list, more []string) []string {
 // MatchNames lists what some tool calls have matched, each name once.
 type MatchNames []string
 
-// Add adds the rules of a call or a tool. Older gateways record none, so it then adds the sets, as in "sql patterns".
+// Add adds the rules of a call or a tool. The records of early releases have none, so it then adds the sets, as in "sql patterns".
 func (m *MatchNames) Add(rules, sets []string) {
 	names := rules
 	if len(rules) == 0 {

@@ -5,14 +5,6 @@ import (
 	"time"
 )
 
-// FeatureScripts is in Beat.Features of a gateway that ends a response whose script names a disabled tool, and that
-// answers a ScriptsAsk.
-const FeatureScripts = "scripts"
-
-// FeatureAgentTools is in Beat.Features of a gateway that knows the tools which agents have gained since release 0.4
-// and every agent's spelling of an MCP server, decides Gemini CLI's calls to a model, and reports Scripts.Uses.
-const FeatureAgentTools = "agent_tools"
-
 // Limits of questions about scripts.
 const (
 	MaxScriptCorrections = 100

@@ -6,7 +6,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"slices"
 	"strings"
 )
 
@@ -57,20 +56,4 @@ func (k Key) OpenUser(secret []byte) Key {
 		k.User = strings.TrimRight(string(padded), "\x00")
 	}
 	return k
-}
-
-func hasSealedUser(keys []Key) bool {
-	return slices.ContainsFunc(keys, func(k Key) bool { return k.SealedUser != "" })
-}
-
-// OpenUsers gives all API keys their real user IDs, for a gateway that cannot decrypt them. It does not write to the
-// keys that s shares with other states.
-func (s *State) OpenUsers(secret []byte) {
-	if !hasSealedUser(s.Keys) {
-		return
-	}
-	s.Keys = slices.Clone(s.Keys)
-	for i := range s.Keys {
-		s.Keys[i] = s.Keys[i].OpenUser(secret)
-	}
 }

@@ -1,16 +1,11 @@
 package order
 
 import (
-	"slices"
 	"strings"
 )
 
 // A system prompt belongs to its sender, which is an API key. Callers behind a proxy may have none, and their verified
 // organization is then the sender. The fields named Key in samples, changes and trials of prompts hold a sender.
-
-// FeatureOrgSenders is in Beat.Features of a gateway that knows organizations as senders. An older one gives all callers
-// without an API key the sender "".
-const FeatureOrgSenders = "org_senders"
 
 // OrgSenderPrefix precedes the organization in its name as a sender. Stored changes have it, so it must not change.
 const OrgSenderPrefix = "organization "
@@ -46,10 +41,4 @@ func DescribeSender(sender string) string {
 		return sender
 	}
 	return "API key " + sender
-}
-
-// HasOrgSenders reports whether a question about records names an organization as a sender.
-func (q *RequestsAsk) HasOrgSenders() bool {
-	isOrg := func(changed ChangedKey) bool { return strings.HasPrefix(changed.Key, OrgSenderPrefix) }
-	return q.Change != nil && slices.ContainsFunc(q.Change.Keys, isOrg) || q.Compare != nil && slices.ContainsFunc(q.Compare.Keys, isOrg)
 }

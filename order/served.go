@@ -10,7 +10,6 @@ type ServedVersion struct {
 	Requested string `json:"requested"` // the name that the gateway sent to the provider
 	Version   string `json:"version"`   // the name in the response
 
-	// Older gateways do not send the following.
 	Configured string `json:"configured,omitempty"` // the version that the gateway meant to get
 	Stage      string `json:"stage,omitempty"`      // the stage of a restoration that admitted the request
 }

@@ -26,10 +26,6 @@ func (r SessionReviews) Plus(other SessionReviews) SessionReviews {
 	}
 }
 
-// FeatureReviewLapses is in Beat.Features of a gateway that reports Hits.Lapses, keeps the counts of session filters
-// across a restart, and sends SeenSessions.
-const FeatureReviewLapses = "review_lapses"
-
 // LapseWindow is how long a lapse is reported.
 const LapseWindow = time.Hour
 

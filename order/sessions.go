@@ -29,7 +29,7 @@ type SessionLink struct {
 
 	App     string `json:"app,omitempty"`     // the application of Key; only with Matched
 	Matched string `json:"matched,omitempty"` // a set of built-in patterns that matched a tool call which the client has just received
-	Rule    string `json:"rule,omitempty"`    // a rule that matched that call; only with Matched. Older control planes ignore it
+	Rule    string `json:"rule,omitempty"`    // a rule that matched that call; only with Matched.
 }
 
 // Monitor is a detector that scores a share of a gateway's calls in the background, with what it

@@ -11,16 +11,6 @@ import (
 // request [SignalBatch] → [SignalsStored].
 const SubjectSignals = "andon.signals"
 
-// FeatureSignals is in Beat.Features of a gateway that sends a SignalBatch with Complete every
-// second, also when it has observed nothing.
-const FeatureSignals = "signals"
-
-// FeatureAgentSignals is in Beat.Features of a gateway that sends the signals session.dangerous and session.loop.
-const FeatureAgentSignals = "agent_signals"
-
-// FeatureDelivery is in Beat.Features of a gateway that knows TrafficAsk.Deliver.
-const FeatureDelivery = "delivery"
-
 // Limits of a SignalBatch.
 const (
 	MaxSignals      = 2048
@@ -40,7 +30,7 @@ type SignalBatch struct {
 	Lost    int64           `json:"lost,omitempty"` // observations since that start for which there was no room
 	Signals []GatewaySignal `json:"signals"`
 
-	Complete *int64      `json:"complete_ms,omitempty"` // all that is older is in this batch or an earlier one; nil: an older gateway
+	Complete *int64      `json:"complete_ms,omitempty"` // all that is older is in this batch or an earlier one
 	Gaps     []SignalGap `json:"gaps,omitempty"`        // what was lost since the last batch
 	Final    bool        `json:"final,omitzero"`        // the gateway stopped in order, and this is the last batch of Boot
 	Clock    int64       `json:"clock_ms,omitzero"`     // the gateway's wall clock, in Unix milliseconds; it dates nothing

@@ -193,7 +193,7 @@ type SnapshotPrompt struct {
 	Text   string    `json:"text,omitempty"` // JSON as it was sent; "" if texts are not stored, or there was no space
 	Why    string    `json:"why,omitempty"`  // why there is no text
 
-	// Users has the pseudonyms of the end users who first sent it. Only a gateway with FeatureTextUsers that records
+	// Users has the pseudonyms of the end users who first sent it. Only a gateway that records
 	// transcripts sets it.
 	Users *[]string `json:"users,omitzero"`
 }

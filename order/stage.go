@@ -22,7 +22,7 @@ type Stage struct {
 	Closed bool `json:"closed,omitzero"`
 
 	// Waiting says that the gateway has an unproven stage, but ignores its clauses until the control plane confirms
-	// its policy. Older gateways do not send it.
+	// its policy.
 	Waiting *bool `json:"waiting,omitzero"`
 
 	// Final says that the process is stopping, and that its counts cannot change any more.
@@ -32,7 +32,7 @@ type Stage struct {
 	Earlier []StageProcess `json:"earlier,omitempty"`
 
 	// After is the time of the last lease that the gateway had accepted when it read the counts. It shows
-	// how old a delayed report can be, by the control plane's own clock. Older gateways do not send it.
+	// how old a delayed report can be, by the control plane's own clock.
 	After *time.Time `json:"after,omitempty"`
 }
 

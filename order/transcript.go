@@ -23,9 +23,6 @@ const (
 	TranscriptsOff = "off"
 )
 
-// FeatureSnapshotKeys is in Beat.Features of a gateway that reads TranscriptAsk.NewKey and TranscriptAsk.DecryptKey.
-const FeatureSnapshotKeys = "snapshot_keys"
-
 // TranscriptAsk asks one gateway for what it has recorded of a session or of a request. It is signed, because the
 // answer has texts of callers, and it expires after SnapshotFresh.
 type TranscriptAsk struct {
@@ -71,10 +68,10 @@ type Transcript struct {
 	CutAt   time.Time        `json:"cut_at,omitzero"` // steps up to this time were left out because of MaxTranscriptBytes
 
 	Rebuilt []RebuiltRequest `json:"rebuilt,omitempty"` // those of TranscriptAsk.Rebuild that the gateway has
-	Users   []SessionUsers   `json:"users,omitempty"`   // of the sessions in Steps; older gateways do not send them
+	Users   []SessionUsers   `json:"users,omitempty"`   // of the sessions in Steps
 	Key     *SnapshotKey     `json:"key,omitempty"`     // if it was asked for; without it, Gaps says why
 
-	Within []SessionWithin `json:"within,omitempty"` // of the sessions in Steps; older gateways do not send them
+	Within []SessionWithin `json:"within,omitempty"` // of the sessions in Steps
 }
 
 // SessionWithin names the other sessions that the requests of a session belonged to, such as its parent.
@@ -112,7 +109,7 @@ type TranscriptStep struct {
 	Call    string    `json:"call,omitempty"` // the ID of a tool call, also on its result
 	Text    string    `json:"text"`
 
-	Tokens TranscriptTokens `json:"tokens,omitzero"` // on the first step of a response; older gateways do not send them
+	Tokens TranscriptTokens `json:"tokens,omitzero"` // on the first step of a response
 	Parent string           `json:"-"`               // of Session; the control plane finds it
 
 	Origin  StepOrigin `json:"origin"`

@@ -69,7 +69,7 @@ type SearchProgress struct {
 	Oldest   time.Time         `json:"oldest,omitzero"` // when the gateway's transcripts begin
 	IsDone   bool              `json:"is_done,omitempty"`
 
-	Coverage *SearchCoverage `json:"coverage,omitempty"` // set with IsListed; older gateways do not send it
+	Coverage *SearchCoverage `json:"coverage,omitempty"` // set with IsListed
 }
 
 // SearchCoverage says what a gateway has of the period of a search. Without SearchAsk.Since, the period begins at KeptSince.

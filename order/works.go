@@ -13,9 +13,6 @@ const (
 	SubjectJobUpdates  = "andon.job-updates"   // control → gateways: signed SharedJobs, or nothing to ask for their changes
 )
 
-// FeatureSharedJobs is in Beat.Features of a gateway that shares its jobs, and can take over those of others.
-const FeatureSharedJobs = "shared_jobs"
-
 // TypeSharedJobs is the payload type of SharedJobs.
 const TypeSharedJobs = "application/vnd.andon.jobs+json"
 

@@ -28,10 +28,3 @@ func (o *Observed) findBase(name string) string {
 	}
 	return o.Bases[meant.Model]
 }
-
-func needsBases(o *Observed) string {
-	if o.Made() && o.Bases == nil {
-		return olderServer
-	}
-	return needsServer(o)
-}

@@ -40,16 +40,6 @@ func (p *Plan) FindUnpageable(people []string, paging Paging) []string {
 	})
 }
 
-func needsSetup(o *Observed) string {
-	switch {
-	case !o.Made():
-		return noServer
-	case o.Setup == nil:
-		return olderServer
-	}
-	return ""
-}
-
 // checkSetup checks that people can be paged, and that the installation can survive the loss of its control plane.
 func (g *gate) checkSetup() {
 	setup := g.seen.Setup
@@ -87,19 +77,17 @@ type Watcher struct {
 	Trouble string `json:"trouble,omitempty"` // a sentence about why it would miss a problem; missing: no failure is known
 }
 
-func needsWatchers(o *Observed) string {
-	switch {
-	case !o.Made():
-		return noServer
-	case o.Watchers == nil:
-		return olderServer
-	}
-	return ""
-}
-
 // checkWatchers checks that the monitors and usage sources could notice a problem.
 func (g *gate) checkWatchers() {
 	for _, w := range g.seen.Watchers {
 		g.ask(ruleBlindWatcher, w.Subject, "", w.Trouble != "", "%s", w.Trouble)
 	}
+}
+
+// needsSetup says why the rules about the installation cannot be checked, or returns "".
+func needsSetup(o *Observed) string {
+	if !o.Made() || o.Setup == nil {
+		return noServer
+	}
+	return ""
 }

@@ -181,10 +181,10 @@ var rules = []Rule{
 	{ruleUnprobed, Warning, "Test requests confirmed that a gateway responds at each public address", "Set the surface's url to an address that leads to a gateway, then apply the plan.", needsServer},
 	{ruleLimitedGateway, Blocking, "Every gateway in the plan can fully enforce corrections", "Switch the gateway to enforce mode, route its requests through its proxy or Envoy, and repeat any conformance check that it failed.", needsServer},
 	{ruleNoUsageSource, Warning, "A usage source counts the tokens of each served model", "Add the model's server or provider to control.usage_sources, and restart Andon. See docs/guides/detect-bypasses.md.", needsServer},
-	{ruleSourceBypass, Blocking, "No usage source has an open case about requests that bypass the gateways", "Close the route, and then close the case or its incident.", needsWatchers},
+	{ruleSourceBypass, Blocking, "No usage source has an open case about requests that bypass the gateways", "Close the route, and then close the case or its incident.", needsServer},
 	{ruleUnservedSurface, Warning, "A gateway or an API key has each surface in the plan", "Set gateway.surface to the surface's name, create its API keys with --surface, or rename the surface in the plan. Until then, a correction for this surface matches no requests.", needsServer},
 
-	{ruleUnlinkedDerivative, Warning, "A stop of a model also reaches its derivatives", "Set the derivative's base to the plan's model in the configuration of every gateway, or list an alias under that model's aliases.", needsBases},
+	{ruleUnlinkedDerivative, Warning, "A stop of a model also reaches its derivatives", "Set the derivative's base to the plan's model in the configuration of every gateway, or list an alias under that model's aliases.", needsServer},
 
 	{ruleNoPlaybook, Blocking, "Each threat has a playbook", "Write a playbook for the threat, and list it in the threat's playbooks field.", nil},
 	{ruleEmptyRow, Blocking, "Each threat has a correction that can be enforced", "Add a correction that your gateways can enforce to one of the threat's playbooks.", nil},
@@ -205,7 +205,7 @@ var rules = []Rule{
 	{ruleTriggerWindow, Warning, "Each trigger's window is at most a third of the signal retention period", "Shorten the trigger's window, or increase the plan's retention period for requests.", nil},
 	{ruleTriggerApplies, Warning, "Each trigger with \"containment: true\" can apply its corrections automatically", "Set the trigger's per field to match the playbook's variables, give the variables defaults, or remove \"containment: true\".", nil},
 	{ruleTriggerFills, Warning, "Each trigger can supply the variables that its playbook's containment needs", "Set the trigger's per field to match the variable, give the variable a default, or choose another playbook.", nil},
-	{ruleBlindWatcher, Warning, "No monitor or usage source is failing", "Find out why it fails: andon status", needsWatchers},
+	{ruleBlindWatcher, Warning, "No monitor or usage source is failing", "Find out why it fails: andon status", needsServer},
 	{ruleTriggerSender, Warning, "Each trigger can fire from the command or form that sends its signals", "Use only fields that these signals have, such as the eval's name in \"where: {evaluation: NAME}\". If your own program sends the field, declare it in the plan's signals section.", nil},
 
 	{ruleNotEnforceable, Blocking, "Gateways can enforce every correction in the playbooks", "Upgrade or reconfigure the gateway, or use another correction in the playbook.", needsServer},

@@ -27,15 +27,15 @@ type Observed struct {
 
 	Waivers []Waiver `json:"waivers"` // waivers in force
 
-	Setup *Setup `json:"setup,omitempty"` // missing: the control plane runs an older release
+	Setup *Setup `json:"setup,omitempty"`
 
-	SurfaceUse *SurfaceUse `json:"surface_use,omitempty"` // missing: the control plane runs an older release
+	SurfaceUse *SurfaceUse `json:"surface_use,omitempty"`
 
-	Watchers []Watcher `json:"watchers,omitzero"` // the monitors and usage sources; missing: the control plane runs an older release
+	Watchers []Watcher `json:"watchers,omitzero"` // the monitors and usage sources
 
 	Bypasses []Bypass `json:"bypasses,omitempty"` // what usage sources have detected, while its case is open
 
-	Bases map[string]string `json:"bases,omitzero"` // for each served name, including aliases, the model whose corrections apply to it; missing: the control plane runs an older release
+	Bases map[string]string `json:"bases,omitzero"` // for each served name, including aliases, the model whose corrections apply to it
 
 	LastKey int `json:"last_key,omitzero"` // the highest number in the ID of an API key, as 7 in k-7
 
@@ -104,10 +104,12 @@ type Gateway struct {
 	Name      string              `json:"name"`
 	State     string              `json:"state"` // synced, sent, stale, refused
 	Revision  uint64              `json:"revision"`
-	Features  []string            `json:"features"`
 	Models    []string            `json:"models"`
 	Detectors []string            `json:"detectors"`
 	Versions  map[string][]string `json:"versions,omitempty"`
+
+	// IsUnheard means that the gateway has joined, but has never described itself.
+	IsUnheard bool `json:"unheard,omitzero"`
 
 	// IsEphemeral means that the gateway has joined with the join secret, so its replacement may have another name.
 	IsEphemeral bool `json:"ephemeral,omitzero"`
@@ -196,7 +198,7 @@ type roleSet = authority.Set
 
 // point returns the gateway in the form that package playbook needs.
 func (w *Gateway) point() playbook.Point {
-	p := playbook.Point{Name: w.Name, Features: w.Features, Detectors: w.Detectors, Versions: w.Versions}
+	p := playbook.Point{Name: w.Name, IsUnheard: w.IsUnheard, Detectors: w.Detectors, Versions: w.Versions}
 	if !w.AnswersHooks {
 		p.Models = w.Models
 	}
@@ -205,10 +207,9 @@ func (w *Gateway) point() playbook.Point {
 
 // Reasons why a rule cannot be checked.
 const (
-	noServer    = "the plan was checked offline, without a control plane"
-	noTraffic   = "no gateway has reported any traffic"
-	olderServer = "the control plane runs an older release"
-	noKeys      = "Andon has no valid API keys, so it does not know your callers' organizations"
+	noServer  = "the plan was checked offline, without a control plane"
+	noTraffic = "no gateway has reported any traffic"
+	noKeys    = "Andon has no valid API keys, so it does not know your callers' organizations"
 )
 
 func needsServer(o *Observed) string {

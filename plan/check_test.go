@@ -103,11 +103,9 @@ retention:
   - {class: accounts, keep: 365d, basis: policy 7}
 `
 
-var allFeatures = []string{"access", "access.linked", "rate", "capability.disable", "capability.clamp", "capability.filter", "capability.pin", "use.declared", "use.inferred", "use.acknowledge", "stop"}
-
 func goodSeen() Observed {
 	point := func(name string) Gateway {
-		return Gateway{Name: name, State: "synced", Features: slices.Clone(allFeatures), Models: []string{"large", "small", "large-tuned"}, Versions: map[string][]string{"large": {"large-1"}, "small": {"small-1"}}}
+		return Gateway{Name: name, State: "synced", Models: []string{"large", "small", "large-tuned"}, Versions: map[string][]string{"large": {"large-1"}, "small": {"small-1"}}}
 	}
 	o := Observed{At: checkedAt, Gateways: []Gateway{point("gw-1"), point("gw-2")},
 		Models: []Served{{Name: "large", Configured: true, Fallback: "small", Upstream: "a"}, {Name: "small", Configured: true, Upstream: "b"}, {Name: "large-tuned"}},
@@ -251,7 +249,10 @@ var gapCases = []struct {
 	{ruleEmptyRow, "threat/jailbreak", "its playbooks contain no corrections", "    playbooks", func(w world) {
 		w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps = nil, w.p.Playbooks[0].Steps[:1]
 	}},
-	{ruleEmptyRow, "threat/jailbreak", "gw-2 lacks", "    playbooks", func(w world) { w.o.Gateways[1].Features = []string{"rate"} }},
+	{ruleEmptyRow, "threat/jailbreak", "detector abuse", "    playbooks", func(w world) {
+		w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps = nil, w.p.Playbooks[0].Steps[:2]
+		w.p.Playbooks[0].Steps[1].Correction.Params.Filter = &correction.Filter{Direction: "input", Detector: "abuse", Action: "block"}
+	}},
 	{ruleOnlyStop, "threat/jailbreak", "The only mitigation for threat jailbreak is to stop the model", "    playbooks", func(w world) { w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps[1].Correction = nil, nil }},
 	{ruleNoIndicator, "threat/jailbreak", "no indicator", "    indicators", func(w world) { w.p.Threats[0].Indicators = nil }},
 	{ruleNoTrigger, "threat/jailbreak", "no trigger", "    triggers", func(w world) { w.p.Threats[0].Triggers = nil }},
@@ -280,14 +281,8 @@ var gapCases = []struct {
 	{ruleTriggerApplies, "trigger/many-matches", "any member of the public can send signals of the type report.public", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "report.public" }},
 	{ruleTriggerProposes, "trigger/many-matches", "Trigger many-matches has no playbook to suggest when it fires", "  - {name: many", func(w world) { w.p.Triggers[0].Playbook = "" }},
 
-	{ruleNotEnforceable, "playbook/jailbreak/filter", "gw-1 lacks capability.filter", "      - {name: filter", func(w world) {
-		w.o.Gateways[0].Features = slices.DeleteFunc(w.o.Gateways[0].Features, func(f string) bool { return f == "capability.filter" })
-	}},
 	{ruleNotEnforceable, "playbook/jailbreak/filter", "detector abuse", "      - {name: filter", func(w world) {
 		w.p.Playbooks[0].Steps[1].Correction.Params.Filter = &correction.Filter{Direction: "input", Detector: "abuse", Action: "block"}
-	}},
-	{ruleNotEnforceable, "playbook/jailbreak/stop_gap", "gw-1 lacks access", "        - {kind: access", func(w world) {
-		w.o.Gateways[0].Features = []string{"stop", "capability.filter"}
 	}},
 	{ruleNeverDrilled, "playbook/jailbreak", "Playbook jailbreak has never been rehearsed in an exercise. The plan declares a test on 2026-10-01, but only tests that Andon recorded count", "    tested_at", func(w world) { w.o.Drills = nil }},
 	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.o.Drills[0].At = dayOf("2025-11-01").Time }},

@@ -15,7 +15,7 @@ import (
 func observeSmallInstallation(models []string, others ...Account) Observed {
 	return Observed{
 		At:       today,
-		Gateways: []Gateway{{Name: "gw-1", State: "synced", Features: allFeatures, Models: models}},
+		Gateways: []Gateway{{Name: "gw-1", State: "synced", Models: models}},
 		Models:   slicesx.Map(models, func(name string) Served { return Served{Name: name, Configured: true} }),
 		Accounts: append([]Account{{"first", []authority.Role{authority.Administrator}}}, others...),
 		Bases:    map[string]string{},

@@ -275,7 +275,7 @@ func (g *gate) enforced(c *correction.Correction, models []string) (can string, 
 	if lacks = append(lacks, playbook.Lacks(c, points)...); len(lacks) > 0 {
 		return CanNo, lacks
 	}
-	if slices.ContainsFunc(points, func(p playbook.Point) bool { return len(p.Features) == 0 }) {
+	if slices.ContainsFunc(points, func(p playbook.Point) bool { return p.IsUnheard }) {
 		return CanUnknown, lacks
 	}
 	return CanYes, lacks

@@ -13,35 +13,9 @@ import (
 type Point struct {
 	Name      string
 	Models    []string // models that it serves; empty: unknown
-	Features  []string // what it can enforce: "rate", "capability.filter", see Needs; empty: unknown
 	Detectors []string // classifiers that it can use
 	Versions  map[string][]string
-}
-
-// Needs returns the features that a gateway needs for a correction, in the terms in which
-// gateways describe themselves: "stop", "rate", "access", "access.linked",
-// "capability.disable", ".clamp", ".filter" and ".pin", "use.declared", "use.inferred",
-// "use.acknowledge".
-func Needs(c *correction.Correction) []string {
-	kind := string(c.Kind)
-	switch c.Kind {
-	case correction.Access:
-		if len(c.Params.Linked) > 0 {
-			return []string{kind, kind + ".linked"}
-		}
-	case correction.Capability:
-		return []string{c.Class()}
-	case correction.Use:
-		out := []string{kind + ".declared"}
-		if c.Params.Basis == "inferred" {
-			out[0] = kind + ".inferred"
-		}
-		if c.Params.Action == "acknowledge" {
-			out = append(out, kind+".acknowledge")
-		}
-		return out
-	}
-	return []string{kind}
+	IsUnheard bool // it has not described itself yet
 }
 
 // Lacks says why a correction cannot be enforced: what each gateway that serves a model in its
@@ -57,14 +31,7 @@ func Lacks(c *correction.Correction, points []Point) []string {
 		}
 		reached = true
 		var lacks []string
-		if len(p.Features) > 0 {
-			for _, need := range Needs(c) {
-				if !slices.Contains(p.Features, need) {
-					lacks = append(lacks, need)
-				}
-			}
-		}
-		if d := detector(c); d != "" && len(p.Features) > 0 && !slices.Contains(p.Detectors, d) {
+		if d := detector(c); d != "" && !p.IsUnheard && !slices.Contains(p.Detectors, d) {
 			lacks = append(lacks, "detector "+d)
 		}
 		if v := c.Params.Pin; v != "" && len(uses(v)) == 0 {
@@ -99,7 +66,7 @@ func detector(c *correction.Correction) string {
 // enforceable adds a fault if a known gateway cannot enforce a correction.
 func (c *checker) enforceable(at, what string, cor *correction.Correction) {
 	for _, lack := range Lacks(cor, c.known.Points) {
-		detail := fmt.Sprintf("%s has a correction (%s) that cannot be enforced, because %s", what, strings.Join(Needs(cor), ", "), lack)
+		detail := fmt.Sprintf("%s has a correction (%s) that cannot be enforced, because %s", what, cor.Class(), lack)
 		if c.known.MayBeStale {
 			c.warn(at, detail)
 		} else {

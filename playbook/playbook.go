@@ -38,7 +38,7 @@ type Playbook struct {
 	TestedAt    string   `json:"tested_at,omitempty" yaml:"tested_at,omitempty"` // a day such as 2026-10-01, shown as declared; only a run in an exercise counts as a drill
 	Release     string   `json:"release,omitempty" yaml:"release,omitempty"`     // of notices to customers: person (default), or auto: after two minutes
 
-	// AcceptSubstitutes applies its corrections even where an older gateway or an endpoint enforces a much stricter
+	// AcceptSubstitutes applies its corrections even where an endpoint enforces a much stricter
 	// substitute, such as refusing requests instead of changing them. Otherwise an operator has to accept that.
 	AcceptSubstitutes bool `json:"accept_substitutes,omitzero" yaml:"accept_substitutes,omitempty"`
 

@@ -161,7 +161,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	if out == nil || len(data) == 0 {
 		return nil
 	}
-	if err := Decode(data, out); err != nil {
+	if err := json.Unmarshal(data, out); err != nil {
 		return fmt.Errorf("cannot parse the response from %s%s: %w", c.Current(), path, err)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/json/v2"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"andon/api"
@@ -27,6 +28,8 @@ type Problem struct {
 
 	Near   string      `json:"near,omitempty"`   // the allowed value that was probably meant
 	Action *api.Action `json:"action,omitempty"` // Hint as data, if it is one command
+
+	Protocol int `json:"-"` // from api.ProtocolHeader; 0 if the server states none
 }
 
 func (p *Problem) Error() string {
@@ -57,6 +60,7 @@ func ReadProblem(resp *http.Response) *Problem {
 		p.Detail = "The server responded with status " + resp.Status + "."
 	}
 	p.Status = resp.StatusCode
+	p.Protocol, _ = strconv.Atoi(resp.Header.Get(api.ProtocolHeader))
 	return p
 }
 

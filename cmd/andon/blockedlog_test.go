@@ -198,7 +198,7 @@ gateway:
 		}
 		return fmt.Sprint(created[field])
 	}
-	token := create("token", "join-token", "add", "--gateway", "gw-2")
+	token := create("token", "gateways", "join-tokens", "create", "--gateway", "gw-2")
 	control.dev.CallerKey = create("secret", "keys", "create", "--org", "acme")
 	gateway := startProcess(t, dir, pipe, "serve", "gateway", "--data", "two", "--join", token)
 	addresses := waitForAddresses(t, config.LayoutOf(filepath.Join(dir, "two")).Gateway("gw-2"))

@@ -80,7 +80,7 @@ func BenchmarkAdvice(b *testing.B) {
 		"in a green ledger, and who answers each visitor with a riddle about tides, gulls and copper lanterns."
 	http.DefaultTransport.(*http.Transport).MaxIdleConns = 0
 	http.DefaultTransport.(*http.Transport).MaxIdleConnsPerHost = 100
-	f := startPodFleet(b, "")
+	f := startPodFleet(b)
 	time.Sleep(6 * time.Second) // The gateways fetch the key for fingerprints.
 	f.fillRecords(records)
 	var reported string

@@ -63,7 +63,7 @@ func (f *podFleet) awaitOutput(text string, args ...string) {
 func TestDelivery_EachRecordIsStoredOnce(t *testing.T) {
 	t.Parallel()
 	db := clickhousetest.New(t)
-	f := startPodFleet(t, "", "ANDON_CONTROL_REQUESTS_STORE="+db.URL,
+	f := startPodFleet(t, "ANDON_CONTROL_REQUESTS_STORE="+db.URL,
 		"ANDON_CONTROL_STORE="+pgtest.URL(t), "ANDON_CONTROL_STORE_KEY="+strings.Repeat("ab", 32))
 	standby := f.findFreeAddress()
 	f.startServer("standby", "serve", "control", "--control-listen", standby,
@@ -109,24 +109,19 @@ func TestDelivery_EachRecordIsStoredOnce(t *testing.T) {
 	}
 }
 
-// TestDelivery_RecordsOfRelease06AreFound upgrades an installation whose user has only the grants of that release.
+// TestDelivery_RecordsOfRelease06AreFound opens the tables of that release, with a user who has only its grants.
 func TestDelivery_RecordsOfRelease06AreFound(t *testing.T) {
 	t.Parallel()
 	const releasedGrants = "SELECT, INSERT, CREATE TABLE, ALTER ADD COLUMN, ALTER UPDATE, ALTER DELETE"
 	db := clickhousetest.NewWith(t, clickhousetest.Options{Grants: []string{"GRANT " + releasedGrants + " ON andon_test_*.*"}})
-	f := newPodFleet(t, buildReleased(t, "41fde828d"), nil)
-	f.olderControl = f.older
+	recording, err := os.ReadFile("testdata/clickhouse-0.6.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	clickhousetest.Exec(t, db.Client, strings.Split(strings.TrimSuffix(string(recording), ";\n"), ";\n")...)
+	f := newPodFleet(t, nil)
 	f.env = append(f.env, "ANDON_CONTROL_REQUESTS_STORE="+db.URL)
 	f.start()
-	f.sendFromMany(10, 5)
-	f.await("the records", func() bool { return f.countRows(db, "requests FINAL") == 50 })
-	f.stopPods(3, syscall.SIGTERM)
-	stopProcesses(syscall.SIGTERM, f.control)
-
-	f.older = ""
-	f.olderControl = ""
-	f.startControl()
-	f.startPods(1)
 	f.sendFromMany(1, 5)
 	f.await("the new records", func() bool { return f.countRows(db, "requests FINAL") == 55 })
 	for _, filter := range [][]string{{"--org", "acme"}, {"--key", "k-1"}, {"--model", "big"}} {
@@ -163,7 +158,7 @@ func BenchmarkDelivery(b *testing.B) {
 	http.DefaultTransport.(*http.Transport).MaxIdleConns = 0 // New connections would add to the cost of serving.
 	http.DefaultTransport.(*http.Transport).MaxIdleConnsPerHost = callers
 	db := clickhousetest.New(b)
-	f := startPodFleet(b, "")
+	f := startPodFleet(b)
 	gateways := slicesx.Map(f.pods, func(pod *runningPod) *exec.Cmd { return pod.cmd })
 	startMeter := func(processes ...*exec.Cmd) (readMicroseconds func() float64) {
 		read := func() (total time.Duration) {

@@ -41,7 +41,7 @@ func BenchmarkDrill(b *testing.B) {
 	for b.Loop() {
 		var v api.Drill
 		began := time.Now()
-		f.andon(&v, "drill")
+		f.andon(&v, "plan", "drills", "run")
 		seconds = append(seconds, time.Since(began).Seconds())
 		orders := f.orders(&v)
 		for i, g := range v.Gateways {
@@ -138,8 +138,8 @@ func startDrillFleet(b *testing.B, gateways int) *drillFleet {
 		config += fmt.Sprintf("      - {name: gw-%d, url: \"http://%s\"}\n", i+1, t.Addr())
 	}
 	f.check(os.WriteFile(filepath.Join(f.dir, "andon.yaml"), []byte(config), 0o600))
-	f.start("sim", "--listen", sim)
-	f.start("control", "--config", "andon.yaml", "--control-listen", control)
+	f.start("serve", "sim", "--listen", sim)
+	f.start("serve", "control", "--config", "andon.yaml", "--control-listen", control)
 	f.server = "https://" + control
 	f.await(f.server + "/healthz")
 	token, err := os.ReadFile(filepath.Join(f.dir, "andon-data", "operator.token"))
@@ -155,8 +155,8 @@ func startDrillFleet(b *testing.B, gateways int) *drillFleet {
 	}
 	for i, t := range f.taps {
 		name, admin := fmt.Sprint("gw-", i+1), f.freeAddress()
-		f.andon(&made, "join-token", "add", "--gateway", name)
-		f.start("gateway", "--config", "andon.yaml", "--data", name, "--join", made.Token, "--gateway-listen", t.to, "--gateway-admin", admin)
+		f.andon(&made, "gateways", "join-tokens", "create", "--gateway", name)
+		f.start("serve", "gateway", "--config", "andon.yaml", "--data", name, "--join", made.Token, "--gateway-listen", t.to, "--gateway-admin", admin)
 		f.await("http://" + admin + "/readyz")
 	}
 	return f

@@ -31,10 +31,8 @@ type podFleet struct {
 	env     []string
 	control *exec.Cmd
 	store   []string
-	older   string // the program of new gateways, if it is an earlier release
+	program string // of the servers that start next; "" means today's
 	key     string // of the caller
-
-	olderControl string // the program of new control planes, if it is an earlier release
 
 	cents     atomic.Int64 // that the provider has billed
 	withdrawn atomic.Bool  // the provider no longer has the model big
@@ -68,15 +66,15 @@ gateway:
 `
 
 // startPodFleet starts three gateways. store has the variables that make control planes use a database.
-func startPodFleet(t testing.TB, older string, store ...string) *podFleet {
-	f := newPodFleet(t, older, store)
+func startPodFleet(t testing.TB, store ...string) *podFleet {
+	f := newPodFleet(t, store)
 	f.start()
 	return f
 }
 
 // newPodFleet writes the configuration, and starts only the provider.
-func newPodFleet(t testing.TB, older string, store []string) *podFleet {
-	f := &podFleet{TB: t, dir: t.TempDir(), older: older, store: store}
+func newPodFleet(t testing.TB, store []string) *podFleet {
+	f := &podFleet{TB: t, dir: t.TempDir(), store: store}
 	provider := httptest.NewServer(http.HandlerFunc(f.serveCompletion))
 	t.Cleanup(provider.Close)
 	api := f.findFreeAddress()
@@ -164,10 +162,8 @@ func (f *podFleet) startServer(name string, args ...string) *exec.Cmd {
 	cmd := f.command(append(args, "--config", "andon.yaml", "--data", name)...)
 	if !strings.HasPrefix(name, "pod-") {
 		cmd.Env = slices.Concat(cmd.Env, f.store)
-		cmd.Path = cmp.Or(f.olderControl, cmd.Path)
-	} else if f.older != "" {
-		cmd.Path = f.older
 	}
+	cmd.Path = cmp.Or(f.program, cmd.Path)
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
@@ -243,10 +239,15 @@ func (f *podFleet) send() (status int, body string) {
 	if len(pods) == 0 {
 		return 0, ""
 	}
-	const request = `{"model":"big","max_tokens":100,"messages":[{"role":"user","content":"hello"}]}`
-	r, _ := http.NewRequest(http.MethodPost, pods[rand.IntN(len(pods))].url+"/v1/chat/completions", strings.NewReader(request))
+	return sendChat(pods[rand.IntN(len(pods))].url, f.key, "big")
+}
+
+// sendChat sends one request to a gateway. Its status is 0 if there is no response.
+func sendChat(gateway, key, model string) (status int, body string) {
+	request := fmt.Sprintf(`{"model":%q,"max_tokens":100,"messages":[{"role":"user","content":"hello"}]}`, model)
+	r, _ := http.NewRequest(http.MethodPost, gateway+"/v1/chat/completions", strings.NewReader(request))
 	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set("Authorization", "Bearer "+f.key)
+	r.Header.Set("Authorization", "Bearer "+key)
 	resp, err := (&http.Client{Timeout: 30 * time.Second}).Do(r)
 	if err != nil {
 		return 0, ""
@@ -291,7 +292,7 @@ func (f *podFleet) checkBill(after string, refused *atomic.Int64, limit int64) {
 
 func TestReplacement_SpendLimitHoldsThroughRollingUpdates(t *testing.T) {
 	const limit = 6000 // cents
-	f := startPodFleet(t, "")
+	f := startPodFleet(t)
 	f.mustRun("limit", "--spend", "60/30d", "--per", "key", "--all", "--reason", "stolen key")
 	refused := f.startLoad()
 	for i, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL, syscall.SIGTERM, syscall.SIGKILL, syscall.SIGTERM} {
@@ -307,7 +308,7 @@ func TestReplacement_SpendLimitHoldsThroughRollingUpdates(t *testing.T) {
 
 func TestReplacement_SpendLimitHoldsWhenAllAreReplaced(t *testing.T) {
 	const limit = 4000 // cents
-	f := startPodFleet(t, "")
+	f := startPodFleet(t)
 	f.mustRun("limit", "--spend", "40/30d", "--per", "key", "--all", "--reason", "stolen key")
 	refused := f.startLoad()
 	f.await("a third of the limit", func() bool { return f.cents.Load() >= limit/3 })
@@ -326,7 +327,7 @@ func TestReplacement_SpendLimitHoldsWhenAllAreReplaced(t *testing.T) {
 }
 
 func TestReplacement_NewGatewaysKnowAWithdrawal(t *testing.T) {
-	f := startPodFleet(t, "")
+	f := startPodFleet(t)
 	isServedBy := func(model string) bool {
 		status, body := f.send()
 		return status == http.StatusOK && strings.Contains(body, `"model":"`+model+`"`)
@@ -346,26 +347,8 @@ func TestReplacement_NewGatewaysKnowAWithdrawal(t *testing.T) {
 	}
 }
 
-func TestReplacement_SpendLimitHoldsThroughAnUpgrade(t *testing.T) {
-	const limit = 3000 // cents
-	f := startPodFleet(t, buildReleased(t, "10272234"))
-	f.mustRun("limit", "--spend", "30/30d", "--per", "key", "--all", "--reason", "stolen key")
-	refused := f.startLoad()
-	f.await("a third of the limit", func() bool { return f.cents.Load() >= limit/3 })
-	f.older = ""
-	for range 3 {
-		f.startPods(1)
-		time.Sleep(time.Second) // Kubernetes is no faster, and the gateways have to meet.
-		f.stopPods(1, syscall.SIGTERM)
-	}
-	f.checkBill("an upgrade", refused, limit)
-	f.stopPods(3, syscall.SIGTERM)
-	f.startPods(3)
-	f.checkBill("replacing the upgraded gateways", refused, limit)
-}
-
 func TestReplacement_LostCountsAreADoubt(t *testing.T) {
-	f := startPodFleet(t, "")
+	f := startPodFleet(t)
 	f.mustRun("limit", "--spend", "10/30d", "--per", "key", "--all", "--reason", "stolen key")
 	f.await("the stored counts", func() bool {
 		f.send()

@@ -13,7 +13,7 @@ import (
 func TestReplacement_SpendLimitHoldsAcrossAFailover(t *testing.T) {
 	const limit = 3000 // cents
 	store := []string{"ANDON_CONTROL_STORE=" + pgtest.URL(t), "ANDON_CONTROL_STORE_KEY=" + strings.Repeat("ab", 32)}
-	f := startPodFleet(t, "", store...)
+	f := startPodFleet(t, store...)
 	api := f.findFreeAddress()
 	f.startServer("standby", "serve", "control", "--control-listen", api,
 		"--set", "control.bus_listen="+f.findFreeAddress(), "--set", "control.advertise=https://"+api)

@@ -114,7 +114,7 @@ func TestAlertLink_FailsOverOnAPhone(t *testing.T) {
 
 	phone := g.logInFromAlert(awaitOneAlert(t, slack, "chat-large"))
 	phone.expectActionInFirstScreen("chat-large is failing", "Fail over chat-large to chat-small")
-	phone.tapInChat(g.controlURL + "/stop?case=t-1") // the link of earlier releases, now without a login
+	phone.tapInChat(g.controlURL + "/triage/t-1") // now without a login
 	phone.expectActionInFirstScreen("Fail over chat-large to chat-small")
 	if list := g.mustRun("andon corrections list"); strings.Contains(list, "c-1") {
 		t.Fatalf("opening the links has applied a correction:\n%s", list)

@@ -13,7 +13,7 @@ func TestALoneOperatorIsNotAskedForAReview(t *testing.T) {
 		in := install(t)
 		in.printed("stop", "sim-large", "--fallback", "none", "--reason", "r")
 		in.printed("lift", "c-1", "--reason", "r")
-		for args, alone := range map[string]string{"pulls": "no eligible reviewer", "reviews": "no eligible reviewer", "corrections c-1": "No other operator is available to review"} {
+		for args, alone := range map[string]string{"approvals reviews": "no eligible reviewer", "corrections c-1": "No other operator is available to review"} {
 			if out := in.printed(strings.Fields(args)...); !strings.Contains(out, alone) || strings.Contains(strings.ToLower(out), "another operator") {
 				t.Errorf("%s: %s", args, out)
 			}
@@ -24,7 +24,7 @@ func TestALoneOperatorIsNotAskedForAReview(t *testing.T) {
 			t.Errorf("a review that nobody can do waits: %s", out)
 		}
 
-		in.printed("operators", "add", "ann", "--role", "approver") // too late for those two
+		in.printed("operators", "create", "ann", "--role", "approver") // too late for those two
 		in.printed("stop", "sim-large", "--fallback", "none", "--reason", "r")
 		in.says(in.printed("status", "--all"), "Review v-3 needs a second operator")
 	})

@@ -2,13 +2,11 @@ package app
 
 import (
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
@@ -29,7 +27,7 @@ func (in *installation) pseudonymOf(user string) string {
 
 func (in *installation) loadUsers(list string, users ...string) string {
 	in.t.Helper()
-	return in.printed("list", "load", list, writeTemp(in.t.(*testing.T), "users.txt", strings.Join(users, "\n")), "--dimension", "users", "--yes", "--reason", "r")
+	return in.printed("callers", "lists", "load", list, writeTemp(in.t.(*testing.T), "users.txt", strings.Join(users, "\n")), "--dimension", "users", "--yes", "--reason", "r")
 }
 
 func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
@@ -45,18 +43,18 @@ func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
 			if given == fritz {
 				in.callAs(wide, 403)
 			}
-			in.says(in.printed("list", "remove", "campaign", given, "--stay-off", "--reason", "r"), "1 entry removed")
+			in.says(in.printed("callers", "lists", "remove", "campaign", given, "--stay-off", "--reason", "r"), "1 entry removed")
 			for _, user := range spellings {
 				in.callAs(user, 200)
 			}
 		}
-		in.says(in.printed("list", "show", "campaign"), "2 entries")
+		in.says(in.printed("callers", "lists", "show", "campaign"), "2 entries")
 		in.loadUsers("campaign", file...)
 		for _, user := range []string{"DORA", "eMIL", wide} {
 			in.callAs(user, 200)
 		}
 		in.callAs("other", 403)
-		in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon callers lists remove campaign")
+		in.says(in.printed("callers", "lists", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon callers lists remove campaign")
 	})
 }
 
@@ -67,22 +65,22 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 		admin := in.a.OperatorToken
 		in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)
 		in.printed("block", "user=ann,Ann,bob,cem,dan,eve,"+in.pseudonymOf("ann"), "--incident", "i-1", "--for", "2h", "--reason", "a campaign")
-		in.says(in.printed("except", "c-1", "user=eve", "--reason", "r"), "--from-scope")
-		in.says(in.printed("except", "c-1", "user=eve", "--from-scope", "--preview"), "requests are served again for user eve")
+		in.says(in.printed("corrections", "except", "c-1", "user=eve", "--reason", "r"), "--from-scope")
+		in.says(in.printed("corrections", "except", "c-1", "user=eve", "--from-scope", "--preview"), "requests are served again for user eve")
 		in.callAs("eve", 403)
 		var was, next api.Correction
 		in.command(admin, http.MethodGet, "/corrections/c-1", "", &was)
-		in.printed("except", "c-1", "user=EVE", "--from-scope", "--reason", "a namesake")
+		in.printed("corrections", "except", "c-1", "user=EVE", "--from-scope", "--reason", "a namesake")
 		in.callAs("eve", 200)
 		in.command(admin, http.MethodGet, "/corrections/c-1", "", &next)
 		if next.State != "active" || next.Revision != was.Revision+1 || next.Reason != was.Reason || !next.AppliedAt.Equal(was.AppliedAt) || len(next.Scope.Users) != len(was.Scope.Users)-1 {
 			t.Errorf("one order has to change its users, and nothing else: %+v", next)
 		}
 		in.says(in.printed("corrections", "c-1"), "user eve removed from the scope: a namesake")
-		in.says(in.printed("openc2"), `"users_out":["eve"]`)
-		in.printed("restore", "--revision", strconv.FormatUint(was.Revision, 10), "--reason", "r")
+		in.says(in.printed("ledger", "openc2"), `"users_out":["eve"]`)
+		in.printed("corrections", "revert", "--revision", strconv.FormatUint(was.Revision, 10), "--reason", "r")
 		in.callAs("eve", 403)
-		in.printed("except", "c-1", "user=eve", "--from-scope", "--reason", "r")
+		in.printed("corrections", "except", "c-1", "user=eve", "--from-scope", "--reason", "r")
 
 		ann, a := in.overturned("ann")
 		bob, b := in.overturned("bob")
@@ -115,10 +113,6 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 			in.callAs(user, want)
 		}
 
-		if in.command(admin, http.MethodGet, "/corrections/c-1", "", &next); slices.Contains(next.Needs, correction.NeedsPseudonyms) {
-			t.Errorf("it names no pseudonym, so older gateways can enforce it: %v", next.Needs)
-		}
-
 		// Together these would leave no user, and a scope without users reaches all.
 		ask("c-1", `{"users":["cem"]}`, 202)
 		ask("c-1", `{"users":["dan"]}`, 202)
@@ -138,9 +132,9 @@ func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
 		in := install(t)
 		in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
 		in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
-		in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "requests are served again for key k-1")
-		in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon corrections links c-1")
-		in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon corrections links c-1")
+		in.says(in.printed("corrections", "except", "c-1", "key=k-1", "--preview"), "requests are served again for key k-1")
+		in.says(in.printed("corrections", "except", "c-1", "user=ann", "--from-scope", "--preview"), "andon corrections links c-1")
+		in.says(in.printed("corrections", "except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon corrections links c-1")
 	})
 }
 
@@ -169,8 +163,8 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 		if out := in.loadUsers("third", "Dora", "x", "y"); strings.Contains(out, a.ID) {
 			t.Errorf("the list had the user before: %s", out)
 		}
-		in.says(in.printed("list", "add", "unrelated", a.Call.User, "--reason", "r"), a.ID)
-		in.printed("list", "remove", "unrelated", a.Call.User, "--reason", "r")
+		in.says(in.printed("callers", "lists", "add", "unrelated", a.Call.User, "--reason", "r"), a.ID)
+		in.printed("callers", "lists", "remove", "unrelated", a.Call.User, "--reason", "r")
 
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 		in.says(in.printed("status", "--all"), "andon callers lists remove second")
@@ -178,7 +172,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 		if out := in.printed("status", "--all"); strings.Contains(out, "andon callers lists remove") {
 			t.Errorf("what waits is proposed again: %s", out)
 		}
-		in.says(in.printed("appeals", "show", a.ID), "andon approvals show a-1")
+		in.says(in.printed("callers", "appeals", "show", a.ID), "andon approvals show a-1")
 		in.says(in.standing(reference), `"pending":true`)
 		in.command(tokens["lead-2"], http.MethodPost, "/approvals/a-1/approve?wait=30s", `{}`, nil)
 		if got := in.standing(reference); strings.Contains(got, "pending") {
@@ -207,7 +201,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 			return h.Get("Andon-Request-Id")
 		}
 		call("dora")
-		like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
+		like := []string{"requests", "related", call("fritz"), "--by", "tools", "--common"}
 		in.recorded("model=sim-small", 3)
 		in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "organization acme", "andon callers lists remove again")
 
@@ -222,7 +216,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 		made := in.printed(append(like, "--org", "globex", "--make-list", "theirs", "--reason", "r")...)
 		in.loadUsers("loaded", "fritz")
 		in.printed("block", "--list", "loaded", "org=globex", "--reason", "r")
-		for _, out := range []string{made, in.printed("list", "add", "loaded", "dora", "--reason", "r", "-o", "json")} {
+		for _, out := range []string{made, in.printed("callers", "lists", "add", "loaded", "dora", "--reason", "r", "-o", "json")} {
 			if strings.Contains(out, a.ID) {
 				t.Errorf("a list for globex warns of an appeal in acme: %s", out)
 			}
@@ -238,17 +232,17 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 			in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey, `{"model":"sim-small","user":"`+user+`","messages":[{"role":"user","content":"hello"}]}`)
 		}
 		in.recorded("model=sim-small", 3)
-		in.printed("incident", "open", "a campaign", "--severity", "SEV-4")
+		in.printed("incidents", "create", "a campaign", "--severity", "SEV-4")
 		in.loadUsers("campaign", "dora")
 		in.printed("block", "--list", "campaign", "org=acme", "--incident", "i-1", "--reason", "r")
-		if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(start of the search)") != 1 {
+		if out := in.printed("requests", "related", "i-1"); strings.Count(out, "(start of the search)") != 1 {
 			t.Error(out)
 		}
 
 		// After a lift, gateways no longer know whom a block has reached.
 		in.printed("block", "user=emil", "org=acme", "--reason", "r")
 		in.printed("lift", "c-1", "c-2", "--reason", "r")
-		if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(start of the search)") != 1 {
+		if out := in.printed("requests", "related", "c-2"); strings.Count(out, "(start of the search)") != 1 {
 			t.Error(out)
 		}
 		in.says(in.fetch("/requests?like=c-1"), "not_found", "--correction c-1 --callers")
@@ -264,7 +258,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 		in.printed("lift", "c-3", "--reason", "r")
 		call(200)
 		in.recorded("model=sim-small", 5)
-		if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(start of the search)") != 1 {
+		if out := in.printed("requests", "related", "c-3"); strings.Count(out, "(start of the search)") != 1 {
 			t.Error(out)
 		}
 	})
@@ -290,11 +284,11 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 				t.Errorf("%+v", r)
 			}
 		}
-		in.says(in.printed("appeals", "show", a.ID), others)
+		in.says(in.printed("callers", "appeals", "show", a.ID), others)
 		in.says(in.printed("status", "--all"), others)
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").reads(others)
 		for _, args := range [][2]string{{"own", "dora"}, {"all", "emil"}} {
-			if out := in.printed("list", "remove", args[0], args[1], "--reason", "r", "-o", "json"); strings.Contains(out, "other_orgs") {
+			if out := in.printed("callers", "lists", "remove", args[0], args[1], "--reason", "r", "-o", "json"); strings.Contains(out, "other_orgs") {
 				t.Errorf("%s: %s", args, out)
 			}
 		}
@@ -322,7 +316,7 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 		call(globex.Secret)
 		like := call(in.d.CallerKey)
 		in.recorded("model=sim-small", 2)
-		in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 organizations", "--org")
+		in.says(in.printed("requests", "related", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 organizations", "--org")
 	})
 }
 
@@ -353,7 +347,7 @@ func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {
 		for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "without the list keys"} {
 			in := install(t)
 			in.loadUsers("users", "dora", "emil")
-			in.printed("list", "load", "keys", writeTemp(t, "keys.txt", keys), "--dimension", "keys", "--reason", "r")
+			in.printed("callers", "lists", "load", "keys", writeTemp(t, "keys.txt", keys), "--dimension", "keys", "--reason", "r")
 			in.printed("block", "--list", "users", "--list", "keys", "--reason", "r")
 			for _, user := range []string{"", "innocent"} {
 				if _, a := in.overturned(user); len(a.Remedies) != 1 || !strings.Contains(a.Remedies[0].Says, want) {

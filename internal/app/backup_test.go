@@ -204,12 +204,12 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 					kinds[i.Kind]++
 					verb := "drop"
 					if i.Kind == "list" { // the list has changed since, so this cannot be undone
-						if code, _ := r.andon("drop", i.ID, "--reason", "looked at"); code != 1 {
+						if code, _ := r.andon("backups", "drop", i.ID, "--reason", "looked at"); code != 1 {
 							t.Error("a list that was changed since was put back:", code)
 						}
 						verb = "adopt"
 					}
-					if code, text := r.andon(verb, i.ID, "--reason", "looked at"); code != 0 {
+					if code, text := r.andon("backups", verb, i.ID, "--reason", "looked at"); code != 0 {
 						t.Errorf("%s %s: %d %s", verb, i.ID, code, text)
 					}
 				}
@@ -228,23 +228,23 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 // backupFile takes a backup with andon backups create while everything runs.
 func (f *fleet) backupFile() (restore func()) {
 	file := filepath.Join(f.t.TempDir(), "andon.tar")
-	if code, text := f.andon("backup", file); code != 0 {
+	if code, text := f.andon("backups", "create", file); code != 0 {
 		f.t.Fatal(code, text)
 	}
-	if code, _ := f.andon("backup", file); code != 1 {
+	if code, _ := f.andon("backups", "create", file); code != 1 {
 		f.t.Error("a backup was written over without being told:", code)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		f.t.Error("others can read the backup:", info.Mode(), err)
 	}
 	return func() {
-		if code, _ := f.andon("restore-backup", file, "--yes"); code != 1 {
+		if code, _ := f.andon("backups", "restore", file, "--yes"); code != 1 {
 			f.t.Error("a folder that is not empty was written over:", code)
 		}
 		if err := os.RemoveAll(f.cfg.Data); err != nil {
 			f.t.Fatal(err)
 		}
-		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "forgotten any pages") {
+		if code, text := f.andon("backups", "restore", file); code != 0 || !strings.Contains(text, "forgotten any pages") {
 			f.t.Fatal(code, text)
 		}
 	}

@@ -50,7 +50,7 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 		in := install(t)
 		token := in.a.OperatorToken
 		file := writeTemp(t, "campaign.csv", "\ufeffNr;User ID;Notes\r\n1;U-1;\"a; b\"\r\n2;U-2;\r\n3;u-3;\r\n4;u-4;\r\n")
-		load := []string{"list", "load", "campaign", file, "--dimension", "users", "--reason", "a campaign"}
+		load := []string{"callers", "lists", "load", "campaign", file, "--dimension", "users", "--reason", "a campaign"}
 		in.printed(load...)
 		in.printed("block", "--list", "campaign", "--reason", "a campaign")
 		overturn := func(user string) (reference string, a api.Appeal) {
@@ -87,7 +87,7 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 
 		// A removal by name is noticed, too, also in another spelling than the file's. So is a return.
 		reference, a = overturn("U-2")
-		in.printed("list", "remove", "campaign", "u-2", "--reason", "r")
+		in.printed("callers", "lists", "remove", "campaign", "u-2", "--reason", "r")
 		in.callAs("U-2", 200)
 		settled(reference, a.ID)
 		in.printed(load...)
@@ -114,7 +114,7 @@ func TestAppealsOfOneCorrectionWaitSideBySide(t *testing.T) {
 			_, a := in.sendAppeal(in.callAs(user, 200), "to learn the pseudonym")
 			pseudonyms = append(pseudonyms, a.Call.User)
 		}
-		in.printed("list", "load", "campaign", writeTemp(t, "users.txt", strings.Join(pseudonyms, "\n")), "--dimension", "users", "--reason", "r")
+		in.printed("callers", "lists", "load", "campaign", writeTemp(t, "users.txt", strings.Join(pseudonyms, "\n")), "--dimension", "users", "--reason", "r")
 		in.printed("block", "--list", "campaign", "--reason", "r")
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
 		ask := func(who, path, body string, want int) (answer string) {
@@ -183,11 +183,11 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 		in.command(token, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"paid reviews"}`, nil)
 		in.command(token, http.MethodPost, "/signals", `{"type":"safety.alert","source":"elsewhere","title":"unrelated"}`, nil)
 		in.command(token, http.MethodPost, "/incidents", `{"title":"misuse","cases":["t-1"],"severity":"SEV-3"}`, nil)
-		in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\nu-2\n"), "--dimension", "users", "--reason", "a campaign")
+		in.printed("callers", "lists", "load", "campaign", writeTemp(t, "users.txt", "u-1\nu-2\n"), "--dimension", "users", "--reason", "a campaign")
 		options := writeTemp(t, "options.json", `[{"title":"block","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"lists":["campaign"]},"reason":"r"}]}]`)
-		in.printed("decide", "open", "block them?", "--incident", "i-1", "--options", options, "--known", "they share a tool")
-		in.printed("decide", "do", "d-1", "2", "--reason", "one phrase in all")
-		in.printed("tokens", "add", "unrelated", "--roles", "responder", "--scopes", "signal.send", "--expires", "1h") // t-1, as the case is
+		in.printed("incidents", "decisions", "create", "block them?", "--incident", "i-1", "--options", options, "--known", "they share a tool")
+		in.printed("incidents", "decisions", "do", "d-1", "2", "--reason", "one phrase in all")
+		in.printed("auth", "tokens", "create", "unrelated", "--roles", "responder", "--scopes", "signal.send", "--expires", "1h") // t-1, as the case is
 		in.printed("block", "org=globex", "--incident", "i-1", "--reason", "unrelated")
 		in.printed("block", "key=k-1", "--reason", "an unrelated key")
 		_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", token, "")
@@ -212,7 +212,7 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 				t.Errorf("%s: %q, want %q", id, got, want)
 			}
 		}
-		if code, out := read(in.printed("incident", "export", "i-1")); code != 0 || !strings.Contains(out, "paid reviews") || strings.Contains(out, "elsewhere") {
+		if code, out := read(in.printed("incidents", "export", "i-1")); code != 0 || !strings.Contains(out, "paid reviews") || strings.Contains(out, "elsewhere") {
 			t.Errorf("the export of the incident: %d: %s", code, out)
 		}
 		for what, text := range map[string]string{"edited": strings.Replace(whole, "one phrase", "two phrase", 1), "cut": whole[:len(whole)-10], "converted": strings.ReplaceAll(whole, "\n", "\r\n")} {

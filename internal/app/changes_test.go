@@ -41,7 +41,7 @@ func TestChanges_DeploymentsBesideCorrectionsAndTraffic(t *testing.T) {
 		dated := func(d time.Duration) string {
 			return `{"says":"<b>4.1</b>","by":"ci","at":"` + time.Now().Add(d).Format(time.RFC3339) + `"}`
 		}
-		in.printed("changes", "add", "Deployed 4.2", "--model", "sim-small", "--url", "https://ci.example.com/1")
+		in.printed("changes", "create", "Deployed 4.2", "--model", "sim-small", "--url", "https://ci.example.com/1")
 		in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses")
 		in.command(pipeline.Token, "POST", "/changes", dated(-2*time.Hour), nil)
 		if status, _, _ := in.do("GET", in.a.ControlURL()+"/api/v1/changes", pipeline.Token, ""); status != 403 {

@@ -47,7 +47,7 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 		send()
 		sent++
 		in.recorded("model=sim-small", sent)
-		return strings.Contains(in.printed("requests", "--like", request), "similar prompt")
+		return strings.Contains(in.printed("requests", "related", request), "similar prompt")
 	})
 
 	in.team(nil, map[string]string{})
@@ -65,7 +65,7 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 	}
 	in.expect("another prompt", 200, key, "sim-small")
 
-	in.says(in.printed("requests", "--like", reported), "andon filter --like "+reported+" --all --preview")
+	in.says(in.printed("requests", "related", reported), "andon filter --like "+reported+" --all --preview")
 	in.says(in.printed("filter", "--like", reported, "org=acme", "--reason", "jailbreak"), "The filter expires in ")
 	in.says(in.printed("corrections", "show", "c-1"), "Prompt from    "+reported)
 

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"net/http"
 	"reflect"
 	"strings"
 	"testing"
@@ -132,26 +131,5 @@ func TestPostmortemForm_ClosesIncidentOnlyWhenComplete(t *testing.T) {
 		if block := closed.Corrections[1]; closed.ClosedAt.IsZero() || block.Owner == "" || !block.Status.Enforced() {
 			t.Errorf("the incident is %+v", closed)
 		}
-	})
-}
-
-func TestPostmortemForm_ReleasedAddressesWork(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
-		in.filterAndBlockForIncident()
-		in.post("/incidents/i-1/status", `{"to":"contained"}`)
-		in.post("/incidents/i-1/status", `{"to":"resolved"}`)
-		v := in.colleague("lead-1", "commander")
-		for address, form := range map[string]string{
-			"/after-actions/i-1/went_well":  "went_well=a+quick+search",
-			"/after-actions/i-1/surprised":  "surprised=the+long+notes",
-			"/after-actions/i-1/disclosure": "disclosure=withheld&reason=all+were+told",
-			"/incidents/i-1/hypotheses":     "text=a+leaky+template&confidence=50",
-		} {
-			v.send(http.MethodPost, address, "application/x-www-form-urlencoded", strings.NewReader(form))
-		}
-		v.opens("/after-actions/i-1").reads("a quick search", "the long notes", "all were told")
-		v.opens("/incidents/i-1/investigation").reads("a leaky template")
 	})
 }

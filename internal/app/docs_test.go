@@ -194,6 +194,28 @@ func TestReadmeAndDocsCommandsExist(t *testing.T) {
 	}
 }
 
+// Scripts, dashboards and examples name commands too, and no other test runs all of them.
+func TestOtherFilesNameOnlyExistingCommands(t *testing.T) {
+	t.Parallel()
+	command := regexp.MustCompile(`(?:["'(` + "`" + `]|[:$] |bin/)andon ([a-z][a-z0-9-]+)\b[^=:]`)
+	count := 0
+	for _, pattern := range []string{".ci/*.sh", "docs/*.json", "docs/*.yaml", "plan/example/*/*.yaml", "packaging/*/*", "packaging/helm/andon/templates/*"} {
+		names, _ := filepath.Glob(filepath.Join(root, pattern))
+		for _, name := range names {
+			text, _ := os.ReadFile(name) // A folder has no text.
+			for _, match := range command.FindAllSubmatch(text, -1) {
+				count++
+				if help, ok := understood(t, []string{string(match[1])}); !ok {
+					t.Errorf("%s: andon %s: %s", name, match[1], help)
+				}
+			}
+		}
+	}
+	if count < 10 {
+		t.Errorf("only %d commands were found: the test looks in the wrong place", count)
+	}
+}
+
 var (
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ +(.+)$`)

@@ -9,8 +9,6 @@ import (
 	"testing"
 )
 
-const renamedCommandsFile = "internal/cli/testdata/renamed-commands.txt"
-
 var generatedComment = regexp.MustCompile(`\A(#.*\n+)?<!--.*\bgenerated\b.*-->`)
 
 // isGenerated reports whether a page begins with the comment that make docs writes.
@@ -36,29 +34,14 @@ var retiredPhrases = []string{
 func TestDocs_UseCurrentVocabulary(t *testing.T) {
 	t.Parallel()
 	pages := manual(t)
-	patterns := []string{`\./bin/andon`, `\bandon( [a-z-]+){1,2} ls\b`, `\bandon show\b`, `(?i:\b(` + strings.Join(retiredPhrases, "|") + `)s?\b)`}
-	spellings, err := os.ReadFile(filepath.Join(root, renamedCommandsFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	renamed := regexp.MustCompile(`(?m)^(.+) = (.+)$`).FindAllStringSubmatch(string(spellings), -1)
-	if len(renamed) < 50 {
-		t.Errorf("found only %d old spellings in %s", len(renamed), renamedCommandsFile)
-	}
-	for _, row := range renamed {
-		patterns = append(patterns, regexp.QuoteMeta(strings.TrimSuffix(row[1], " c-1"))+`[^\w-]`)
-		if old, current := strings.Fields(row[1]), strings.Fields(row[2]); len(old) == 3 && len(current) > 2 && old[2] != current[len(current)-1] {
-			current[len(current)-1] = old[2] // the old verb under the new noun
-			patterns = append(patterns, regexp.QuoteMeta(strings.Join(current, " "))+`[^\w-]`)
-		}
-	}
+	patterns := []string{`\./bin/andon`, `\bandon show\b`, `(?i:\b(` + strings.Join(retiredPhrases, "|") + `)s?\b)`}
 	retired := regexp.MustCompile(strings.Join(patterns, "|"))
 	for page, text := range pages {
 		if page == "docs/glossary.md" {
 			continue
 		}
 		for _, match := range retired.FindAllString(strings.Join(strings.Fields(text), " ")+" ", -1) {
-			t.Errorf("%s: %q is retired; see docs/glossary.md and %s", page, match, renamedCommandsFile)
+			t.Errorf("%s: %q is retired; see docs/glossary.md", page, match)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func (in *installation) recordBreach() {
 	due := time.Now().AddDate(0, 1, 0).UTC().Format(time.RFC3339)
 	in.post("/after-actions/i-1/actions", `{"text":"Separate the caches","owner":"lead-1","due":"`+due+`"}`)
 	in.post("/leaks", `{"model":"sim-large","location":"a forum","since":"2020-01-01T00:00:00Z","known":"a report"}`)
-	in.printed("legal-orders", "add", "--issuer", "Example Court", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+	in.printed("corrections", "legal-orders", "create", "--issuer", "Example Court", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 		"--model", "sim-large", "--beyond", "users under 18", "--text", "No minors.")
 }
 

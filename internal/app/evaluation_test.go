@@ -76,7 +76,7 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 		}
 		in.recorded("org="+order.EvalOrg, 89)
 		page.opens("/incidents/i-1/evals").reads("moon Passed", "failed 6 of 20", "exempt from c-1")
-		if out := in.printed("incident", "export", "i-1"); !strings.Contains(out, evaluation.TypeFinished) || strings.Contains(out, "cheese") {
+		if out := in.printed("incidents", "export", "i-1"); !strings.Contains(out, evaluation.TypeFinished) || strings.Contains(out, "cheese") {
 			t.Error("the ledger lacks the result, or has the prompt:", out)
 		}
 		in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(casefile.Example+"max_tokens: 1\n")+`}`, "restorations may rely on")

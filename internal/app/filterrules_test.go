@@ -41,7 +41,7 @@ func TestRuleFilter_FromThePreviewToTheHits(t *testing.T) {
 
 		var stored api.Correction
 		in.command(in.a.OperatorToken, "POST", "/corrections", onlySets, &stored)
-		if f := stored.Params.Filter; len(f.Regexps) == 0 || !f.ChecksOnlyToolCalls() || len(stored.Params.Ready) != 1 {
+		if f := stored.Params.Filter; len(f.Regexps) != 0 || !f.ChecksOnlyToolCalls() || len(stored.Params.Ready) != 1 {
 			t.Errorf("the filter was stored as %+v", f)
 		}
 		if state := in.probedState("c-1"); state != "effective" {

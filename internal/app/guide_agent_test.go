@@ -82,7 +82,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	if status := g.mustRun("andon status"); strings.Contains(status, "made dangerous") || strings.Contains(status, "t-2") {
 		t.Errorf("the session needs attention twice:\n%s", status)
 	}
-	g.mustRun("andon requests --export requests.jsonl")
+	g.mustRun("andon requests export requests.jsonl")
 	g.awaitOutput("cat requests.jsonl", `"session":"run-17","tools":[{"name":"bash","matched":["cloud"],"rules":["terraform destroy"]}]`)
 	g.expectNoArgumentOnDisk()
 }

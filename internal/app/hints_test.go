@@ -197,7 +197,7 @@ func TestIncidents_SummaryAndLead(t *testing.T) {
 		in.printed("incidents", "role", "i-1", "lead", "oncall-1")
 		in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: harmful output\nStatus       Open, SEV-3, first signal ",
 			"\nLead         oncall-1\nCorrections  c-1  3 users of initech blocked", "\nnext: andon incidents status i-1 contained\n")
-		for i, flag := range []string{"--lead", "--commander"} {
+		for i, flag := range []string{"--lead"} {
 			id := fmt.Sprint("i-", i+2)
 			in.says(in.printed("incidents", "create", id, flag, "oncall-1"), "led by oncall-1")
 			in.printed("incidents", "close", id, "test")

@@ -11,7 +11,7 @@ import (
 
 func TestEarlyKeepAlives_NeedAnExplicitSetting(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]bool{"gateway: {keep_alive: 15s}": true, "gateway: {lease: 15s}": false} {
+	for text, want := range map[string]bool{"gateway: {early_keep_alive: true}": true, "gateway: {keep_alive: 15s}": false} {
 		file := filepath.Join(t.TempDir(), "andon.yaml")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

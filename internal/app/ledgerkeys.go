@@ -11,9 +11,9 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/internal/app/config"
-	"andon/internal/lib/keyfile"
 	"andon/internal/lib/keyring"
 	"andon/internal/lib/store"
+	"andon/internal/lib/textfile"
 	"andon/ledger"
 )
 
@@ -100,10 +100,13 @@ func loadLedgerKey(files store.Store, name, origin string) (note.Signer, string,
 		return nil, "", err
 	}
 	text, err := store.ReadOrCreate(files, name, []byte(fresh+"\n"))
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	if err != nil {
 		return nil, "", fmt.Errorf("cannot load the audit log's signing key: %w", err)
 	}
-	signer, vkey, err := ledger.ParseSigner(keyfile.Decode(text), name, origin)
+	signer, vkey, err := ledger.ParseSigner(text, name, origin)
 	if err != nil {
 		return nil, "", err
 	}

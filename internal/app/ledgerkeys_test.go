@@ -26,7 +26,7 @@ func TestProofsVerifyAfterTheLedgersKeyWasReplaced(t *testing.T) {
 			in := install(st, func(c *config.Config) {
 				c.Data, c.Control.LedgerKey, c.Control.FormerKey, c.Control.KeyAgent = data, key, former, remote.cfg.Control.KeyAgent
 			})
-			in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+			in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 			whole, extract = writeTemp(t, "all.jsonl", in.fetch("/ledger/export")), writeTemp(t, "i-1.jsonl", in.fetch("/incidents/i-1/export"))
 		})
 	}

@@ -46,7 +46,7 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 		in.printed("block", "--list", "campaign", "--reason", "r")
 		in.printed("block", "user=u-1,u-2,u-3", "--reason", "r")
 		without := func(user string) string {
-			return in.printed("except", "c-2", "user="+user, "--from-scope", "--preview")
+			return in.printed("corrections", "except", "c-2", "user="+user, "--from-scope", "--preview")
 		}
 		in.says(without("u-1"), "not served yet, because correction c-1", "campaign of c-1 contains u-1")
 		out := without("u-2")
@@ -54,10 +54,10 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 			t.Error(out)
 		}
 		in.says(in.printed("lift", "c-2", "--preview"), "may still be refused by c-1", "contains u-1")
-		in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if an API key", "--from-scope")
+		in.says(in.printed("corrections", "except", "c-2", "user=u-2", "--preview"), "only if an API key", "--from-scope")
 
 		// A name is not compared with the pseudonyms on a list.
-		in.printed("list", "add", "campaign", "~0000000000000001", "--reason", "r")
+		in.printed("callers", "lists", "add", "campaign", "~0000000000000001", "--reason", "r")
 		in.says(without("u-2"), "may still be refused by c-1", "explain user=u-2")
 
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
@@ -71,11 +71,11 @@ func TestARestoreNamesTheListsThatItLeaves(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
+		in.printed("callers", "lists", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
 		in.printed("block", "--list", "campaign", "--reason", "r")
 		var c api.Correction
 		in.command(in.a.OperatorToken, http.MethodGet, "/corrections/c-1", "", &c)
-		in.printed("list", "add", "campaign", "u-2", "--reason", "r")
+		in.printed("callers", "lists", "add", "campaign", "u-2", "--reason", "r")
 		ask := fmt.Sprintf(`{"revision":%d,"reason":"r"}`, c.Revision)
 		if _, _, got := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/restore", in.a.OperatorToken, ask); !strings.Contains(got, "nothing_to_restore") || !strings.Contains(got, "list campaign") {
 			t.Error(got)

@@ -14,7 +14,7 @@ func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
 		in := install(t)
 		in.loadUsers("banned", "alice", "u-1", "u-2", "u-3", "u-4")
 		remove := func(args ...string) (int, string) {
-			return offline(t, append([]string{"--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "--reason", "r"}, args...)...)
+			return offline(t, append([]string{"--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "callers", "lists", "remove", "banned", "--reason", "r"}, args...)...)
 		}
 		for _, output := range []string{"text", "json"} {
 			if code, out := remove("alcie", "-o", output); code != 1 || !strings.Contains(strings.ToLower(out), "nothing was removed") || !strings.Contains(out, "alice") {
@@ -43,12 +43,12 @@ func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 		in.loadUsers("unused", "bob", "dave")
 		in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["fraud"],"orgs":["acme"]},"reason":"r"}`)
 		in.says(in.printed("explain", "user=alice"), "sim-large  depends on the organization")
-		in.says(in.printed("list", "remove", "banned", "alice", "--reason", "r"), "also on the list fraud", "c-1")
-		if out := in.printed("list", "remove", "banned", "bob", "--reason", "r"); strings.Contains(out, "also on") {
+		in.says(in.printed("callers", "lists", "remove", "banned", "alice", "--reason", "r"), "also on the list fraud", "c-1")
+		if out := in.printed("callers", "lists", "remove", "banned", "bob", "--reason", "r"); strings.Contains(out, "also on") {
 			t.Error(out)
 		}
-		in.printed("except", "c-1", "user=dave", "--reason", "r")
-		in.says(in.printed("log"), "to exempt user dave (only if")
+		in.printed("corrections", "except", "c-1", "user=dave", "--reason", "r")
+		in.says(in.printed("ledger", "log"), "to exempt user dave (only if")
 	})
 }
 
@@ -57,7 +57,7 @@ func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		in.loadUsers("banned", "u-100", "~"+strings.Repeat("a", correction.PseudonymBytes-1))
-		_, out := offline(t, "--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "u-105", "--reason", "r")
+		_, out := offline(t, "--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "callers", "lists", "remove", "banned", "u-105", "--reason", "r")
 		if !strings.Contains(out, "this user's pseudonym") || strings.Contains(out, "u-100") || strings.Contains(out, "spelling") {
 			t.Error(out)
 		}

@@ -1,9 +1,6 @@
-//go:build !(darwin || dragonfly || freebsd || illumos || linux || netbsd || openbsd)
+//go:build !linux
 
 package app
 
-import "os"
-
-func tryLock(*os.File) bool { return true }
-
-func identifyLock(*os.File) string { return "" }
+// identifyLock returns "", because only Linux has a boot ID.
+func identifyLock(string) string { return "" }

@@ -74,10 +74,10 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	if x := byName["exposure"].Worst[0]; x.Value != 3 || x.Note != "" || before.Exercises.Distributions[1].Count != 1 {
 		t.Errorf("exposure %+v, exercises %+v", x, before.Exercises)
 	}
-	if out := in.printed("metrics", "--since", "1d"); !strings.Contains(out, "1 of 1 assessed, above the threshold of 20%") {
+	if out := in.printed("incidents", "metrics", "--since", "1d"); !strings.Contains(out, "1 of 1 assessed, above the threshold of 20%") {
 		t.Error(out)
 	}
-	if out := in.printed("metrics", "verify"); !strings.Contains(out, "until Andon verified it") || !strings.Contains(out, "c-1") {
+	if out := in.printed("incidents", "metrics", "verify"); !strings.Contains(out, "until Andon verified it") || !strings.Contains(out, "c-1") {
 		t.Error(out)
 	}
 

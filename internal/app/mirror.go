@@ -44,7 +44,6 @@ type mirrorRequest struct {
 	Erasures []jsontext.Value `json:"erasures"` // signed erasures and revocations that the leader lacks
 	Lost     loss             `json:"lost"`
 
-	// Standbys of earlier releases send neither of these.
 	Node      string            `json:"node"`
 	Actuators map[string]string `json:"actuators"` // see driver.Digests
 

@@ -62,7 +62,7 @@ func TestConsole_ConfirmsTheStepOfACaseInAnIncident(t *testing.T) {
 			in.expect("another caller's request", 200, in.d.CallerKey, "sim-large")
 		}
 		secret := in.misusedKey()
-		v := in.colleague("desk-1", "responder").opens("/stop?case=t-1").reads("Recommended action").presses("Block this API key")
+		v := in.colleague("desk-1", "responder").opens("/triage/t-1").reads("Recommended action").presses("Block this API key")
 		if v.at.RequestURI() != "/triage/t-1?applied=c-1" {
 			t.Errorf("the button leads to %s", v.at)
 		}
@@ -99,12 +99,12 @@ func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
 		in.printed("limit", "--requests", "20/1m", "key=k-2", "--incident", "i-1", "--reason", "for now")
 		const block = "andon block key=k-2 --incident i-1"
 		in.says(in.printed("cases", "show", "t-1"), "c-1", block)
-		in.says(in.printed("incident", "show", "i-1"), "c-1", block)
+		in.says(in.printed("incidents", "show", "i-1"), "c-1", block)
 
 		in.says(in.printed("block", "key=k-2", "--reason", "misuse"), "andon incidents update i-1 --correction c-2")
 		in.expect("another model", 403, secret, "sim-small")
-		in.printed("incident", "describe", "i-1", "--correction", "c-2")
-		if got := in.printed("incident", "show", "i-1"); strings.Contains(got, block) {
+		in.printed("incidents", "update", "i-1", "--correction", "c-2")
+		if got := in.printed("incidents", "show", "i-1"); strings.Contains(got, block) {
 			t.Errorf("a second block is offered:\n%s", got)
 		}
 		if got := in.printed("block", "key=k-1", "--reason", "another matter"); strings.Contains(got, "i-1") {

@@ -37,7 +37,7 @@ func TestAReleasedNoticeNamesAnOrgWithoutAContact(t *testing.T) {
 			}
 			return id != ""
 		})
-		for _, verb := range []string{"show", "release", "show"} {
+		for _, verb := range []string{"show", "approve", "show"} {
 			in.says(in.printed("notices", verb, id), "cannot notify 1 affected organization...no contact", "initech")
 		}
 	})

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"andon/internal/app/config"
 	"andon/internal/app/peer"
 	"andon/internal/control"
@@ -143,12 +145,10 @@ func (a *App) openNode(ctx context.Context) (*node, error) {
 	if a.cfg.Layout().HasLedger() {
 		return nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. If this is a standby, move the folder away and start with an empty one. If it is your first control plane, move its installation into the database: andon ledger migrate", a.cfg.Data)
 	}
-	folder, err := os.Open(a.cfg.Data)
-	if err != nil {
-		return nil, err
-	}
-	a.onStop("lock on the data folder", func(context.Context) error { return folder.Close() })
-	if !tryLock(folder) {
+	lock := flock.New(a.cfg.Data, flock.SetFlag(os.O_RDONLY))
+	isLocked, err := lock.TryLock() // Some file systems cannot lock a folder, and the database still elects one leader.
+	a.onStop("lock on the data folder", func(context.Context) error { return lock.Unlock() })
+	if err == nil && !isLocked {
 		return nil, fmt.Errorf("another control plane is using %s. Each one needs its own data folder, so set ANDON_DATA to another", a.cfg.Data)
 	}
 	memory, err := openNodeMemory(a.cfg, a.log)
@@ -160,7 +160,7 @@ func (a *App) openNode(ctx context.Context) (*node, error) {
 		return nil, fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	n := &node{app: a, memory: memory, listener: listener, self: describeNode(&a.cfg.Control, listener.Addr().String()), followed: make(chan struct{}, 1)}
-	n.self.Owner = cmp.Or(identifyLock(folder), rand.Text()) // After a crash, the same folder gets its name back at once.
+	n.self.Owner = cmp.Or(identifyLock(a.cfg.Data), rand.Text()) // After a crash, the same folder gets its name back at once.
 	n.router = peer.NewRouter(deriveKey(a.cfg, "forwarding"), n.configurePeerTLS)
 	n.candidacy, n.retire = context.WithCancel(context.WithoutCancel(ctx))
 	n.peers.Store(new([]core.Node))

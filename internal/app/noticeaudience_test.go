@@ -96,7 +96,7 @@ func TestAnOrgWhoseCallWasAffectedIsTold(t *testing.T) {
 					if err := os.WriteFile(file, []byte("u-1\n"), 0o600); err != nil {
 						t.Fatal(err)
 					}
-					in.printed("list", "load", "banned", file, "--dimension", "users", "--reason", "r")
+					in.printed("callers", "lists", "load", "banned", file, "--dimension", "users", "--reason", "r")
 				case "unlisted model":
 					text += "dependants: [{name: shop, orgs: [globex], models: [sim-small], criticality: low, contacts: [globex-desk]}]\n"
 				}
@@ -132,7 +132,7 @@ func TestAnOrgWhoseCallWasAffectedIsTold(t *testing.T) {
 							in.command(op, "GET", "/holds", "", &held)
 						}
 						for _, h := range held.Holds {
-							in.printed("reject", h.ID, "--reason", "r")
+							in.printed("approvals", "held", "reject", h.ID, "--reason", "r")
 						}
 						return len(done) == len(keys)
 					})

@@ -69,7 +69,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 			t.Fatalf("%+v", a)
 		}
 		in.says(in.printed("status", "--all"), "Appeal "+a.ID+"...needs a decision")
-		if out := in.printed("appeals", "show", a.ID); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | if it was right: andon lift c-1\n") {
+		if out := in.printed("callers", "appeals", "show", a.ID); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | if it was right: andon lift c-1\n") {
 			t.Errorf("%q", out)
 		}
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").reads(a.ID, markup).
@@ -78,7 +78,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 		in.says(in.standing(reference), `{"status":"overturned","answer":"We are sorry.","pending":true}`)
 		in.says(in.printed("status", "--all"), "andon corrections except c-1 org=acme --reason")
 
-		in.printed("except", "c-1", "org=acme", "--reason", "overturned")
+		in.printed("corrections", "except", "c-1", "org=acme", "--reason", "overturned")
 		in.expect("spared", 200, acme, "sim-large")
 		in.expect("the other caller", 403, globex, "sim-large")
 		in.says(in.standing(reference), `{"status":"overturned","answer":"We are sorry."}`)
@@ -92,8 +92,8 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 		if got := in.standing(reference); invented.Lookup != "unknown" || status != 422 || got != `{"status":"waiting"}` {
 			t.Errorf("%+v, %d, %s", invented, status, got)
 		}
-		in.printed("appeals", "uphold", invented.ID, "--reason", "no such request")
-		in.says(in.printed("appeals", "outcomes"), "1 overturned, 1 upheld, 0 waiting", "abuse-watch")
+		in.printed("callers", "appeals", "uphold", invented.ID, "--reason", "no such request")
+		in.says(in.printed("callers", "appeals", "outcomes"), "1 overturned, 1 upheld, 0 waiting", "abuse-watch")
 		if _, _, entries := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", token, ""); strings.Contains(entries, "invented") || strings.Contains(entries, "r-00000000-1") || strings.Contains(entries, reference) {
 			t.Error("an entry has what an appellant wrote, or the reference")
 		}
@@ -113,14 +113,14 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 			return list.Total == 2
 		})
 		for range 2 { // as after a lost answer
-			in.says(in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+			in.says(in.printed("corrections", "legal-orders", "create", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 				"--model", "sim-large", "--attribute", "region=north", "--beyond", "users under 18", "--text", "Not in the north."),
 				"lo-1  open", "can enforce only part", "unknown for 1 of 2 recorded requests, so those requests are not restricted", "users under 18")
 		}
 		in.expect("recording restricts nothing", 200, globex, "sim-large")
 		in.says(in.printed("status", "--all"), "Legal order lo-1 from Example Court, 1 X 23/26 has not been carried out")
 		for range 2 {
-			in.says(in.printed("legal-orders", "comply", "lo-1"), "c-1")
+			in.says(in.printed("corrections", "legal-orders", "comply", "lo-1"), "c-1")
 		}
 		_, refusal := in.expect("in the scope", 451, globex, "sim-large")
 		in.says(refusal, "Example Court, 1 X 23/26")
@@ -132,17 +132,17 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 			return v.Verified != nil && v.Verified.State == "effective"
 		})
 		file := filepath.Join(t.TempDir(), "proof.json")
-		in.says(in.printed("legal-orders", "prove", "lo-1", "-f", file), "ledger.pub")
-		_, out := offline(t, "legal-orders", "verify", file, "--public-key", strangeKey(t))
+		in.says(in.printed("corrections", "legal-orders", "prove", "lo-1", "-f", file), "ledger.pub")
+		_, out := offline(t, "corrections", "legal-orders", "verify", file, "--public-key", strangeKey(t))
 		in.says(out, "NOT SOUND", "may have been replaced")
-		in.says(in.printed("legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerPublic()),
+		in.says(in.printed("corrections", "legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerPublic()),
 			"sound: Verified that the proof's 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "Probes...effective", "! gateways cannot enforce this requirement")
 
 		in.printed("lift", "c-1", "--reason", "by mistake")
 		in.says(in.printed("status", "--all"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
-		in.printed("legal-orders", "comply", "lo-1", "--unknown", "include")
+		in.printed("corrections", "legal-orders", "comply", "lo-1", "--unknown", "include")
 		in.expect("unknown, and included", 451, acme, "sim-large")
-		in.printed("legal-orders", "close", "lo-1", "--reason", "set aside")
+		in.printed("corrections", "legal-orders", "close", "lo-1", "--reason", "set aside")
 		in.expect("closing lifts nothing", 451, globex, "sim-large")
 		in.says(in.printed("status", "--all"), "no longer applies, but callers are still restricted by c-2")
 	})
@@ -153,15 +153,15 @@ func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T
 	bubble.Run(t, func(t *testing.T) {
 		for _, weaker := range [][]string{{"--for", "1h"}, {"--fallback", "sim-small"}} {
 			in := install(t)
-			in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+			in.printed("corrections", "legal-orders", "create", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 				"--model", "sim-large", "--org", "acme", "--text", "Not for acme.")
 			in.printed(append([]string{"block", "model=sim-large", "org=acme", "--legal-order", "Example Court", "--reason", "r"}, weaker...)...)
-			in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
-			proof := in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json"))
+			in.printed("corrections", "legal-orders", "comply", "lo-1", "--correction", "c-1")
+			proof := in.printed("corrections", "legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json"))
 			if strings.Contains(proof, "c-1 lets the fallback model sim-small serve") != (weaker[0] == "--fallback") {
 				t.Errorf("with %s: %s", weaker, proof)
 			}
-			in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
+			in.says(in.printed("corrections", "legal-orders", "comply", "lo-1"), "c-2")
 			in.expect("under the order", 451, in.d.CallerKey, "sim-large")
 		}
 	})
@@ -171,9 +171,9 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+		in.printed("corrections", "legal-orders", "create", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 			"--model", "sim-small", "--text", "Not to be offered.")
-		in.printed("legal-orders", "comply", "lo-1")
+		in.printed("corrections", "legal-orders", "comply", "lo-1")
 		in.printed("restore", "c-1", "--stages", "100%", "--soak", "1h", "--reason", "r")
 		in.eventually("the stage is open", func() bool {
 			var v api.Correction
@@ -181,13 +181,13 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 			return len(v.Returned) > 0
 		})
 		in.says(in.printed("status", "--all"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
-		in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "suspended correction c-1")
+		in.says(in.printed("corrections", "legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "suspended correction c-1")
 
 		options := writeTemp(t, "options.json", `[{"title":"block again","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}]}]`)
-		if text := in.printed("decide", "open", "block again?", "--options", options); strings.Contains(text, "already") || !strings.Contains(text, "suspended") {
+		if text := in.printed("incidents", "decisions", "create", "block again?", "--options", options); strings.Contains(text, "already") || !strings.Contains(text, "suspended") {
 			t.Error(text)
 		}
-		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
+		in.says(in.printed("corrections", "legal-orders", "comply", "lo-1"), "c-2")
 		in.expect("under the order", 451, in.d.CallerKey, "sim-small")
 	})
 }

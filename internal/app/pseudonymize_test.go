@@ -81,7 +81,7 @@ func TestPseudonymizeUsers_CorrectionsWorkWithoutIDs(t *testing.T) {
 		}
 
 		in.printed("block", "org=acme", "--reason", "r")
-		in.omits(in.printed("except", "c-8", "user=Typed-Ann", "--reason", "Typed-Ann has appealed"), "exempts nobody")
+		in.omits(in.printed("corrections", "except", "c-8", "user=Typed-Ann", "--reason", "Typed-Ann has appealed"), "exempts nobody")
 		in.expect("the exception", 200, ann, "sim-large")
 		in.callAs("Typed-Ann", 403) // A claim is not enough.
 		in.omits(in.printed("explain", "user=Typed-Ann"), "c-8")
@@ -90,7 +90,7 @@ func TestPseudonymizeUsers_CorrectionsWorkWithoutIDs(t *testing.T) {
 		in.printed("lift", "c-8", "--reason", "not only Typed-Ann")
 
 		in.printed("block", "user=typed-bob,typed-eve,typed-joe", "--reason", "typed-bob is scraping")
-		in.printed("except", "c-9", "user=typed-eve", "--from-scope", "--reason", "typed-eve was a mistake")
+		in.printed("corrections", "except", "c-9", "user=typed-eve", "--from-scope", "--reason", "typed-eve was a mistake")
 		in.callAs("typed-eve", 200)
 		in.sendAppeal(in.callAs("typed-joe", 403), "please look again")
 		in.printed("block", "user=typed-kim", "--reason", "r")

@@ -83,7 +83,7 @@ func (in *installation) exportRequests(token string, wantExit int, args ...strin
 	var out bytes.Buffer
 	name := filepath.Join(in.t.TempDir(), "requests.jsonl")
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": token}
-	if code := cli.Main(bounded(in.t), cli.Env{Network: bubble.Network(in.t), Args: append([]string{"requests", "--export", name}, args...), Stdin: strings.NewReader(""),
+	if code := cli.Main(bounded(in.t), cli.Env{Network: bubble.Network(in.t), Args: append([]string{"requests", "export", name}, args...), Stdin: strings.NewReader(""),
 		Stdout: &out, Stderr: &out, Now: time.Now, Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }}); code != wantExit {
 		in.t.Fatalf("exit code %d: %s", code, &out)
 	}

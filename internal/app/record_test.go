@@ -32,7 +32,7 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 		admin := in.a.OperatorToken
 		in.command(admin, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"paid reviews"}`, nil)
 		in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","cases":["t-1"],"severity":"SEV-3"}`, nil)
-		in.printed("incident", "open", "another", "--severity", "SEV-4")
+		in.printed("incidents", "create", "another", "--severity", "SEV-4")
 		in.printed("block", "org=acme", "--incident", "i-2", "--reason", "r")
 		in.printed("block", "org=globex", "--incident", "i-1", "--reason", "r")
 		in.printed("block", "org=initech", "--reason", "joins i-1 later")
@@ -45,7 +45,7 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 		for _, id := range []string{"v-1", "v-2", "v-3", "v-4"} {
 			in.command(tokens["lead-2"], http.MethodPost, "/reviews/"+id, `{"finding":"justified","statement":"finding of `+id+`"}`, nil)
 		}
-		in.printed("incident", "describe", "i-1", "--correction", "c-3")
+		in.printed("incidents", "update", "i-1", "--correction", "c-3")
 
 		whole := in.fetch("/ledger/export")
 		about := func(id string) string {
@@ -88,11 +88,11 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		old := in.fetch("/ledger/export")
-		in.printed("incident", "note", "i-1", "called the provider")
-		in.says(in.printed("log"), "note: called") // so that it cannot pass for an act
-		in.says(in.printed("incident", "timeline", "i-1"), "note: called")
+		in.printed("incidents", "note", "i-1", "called the provider")
+		in.says(in.printed("ledger", "log"), "note: called") // so that it cannot pass for an act
+		in.says(in.printed("incidents", "timeline", "i-1"), "note: called")
 		checkpoint := writeTemp(t, "checkpoint.txt", in.fetch("/ledger/checkpoint"))
 
 		code, out := in.readExport(t, in.fetch("/ledger/export"), "--checkpoint", checkpoint)
@@ -126,12 +126,12 @@ func TestTheRecordMarksExercises(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("signal", "send", "a drill", "--type", "report.customer", "--source", "support", "--exercise")
-		in.printed("incident", "open", "a drill", "--exercise", "--severity", "SEV-4")
-		in.printed("incident", "note", "i-1", "a drill")
-		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("signals", "send", "a drill", "--type", "report.customer", "--source", "support", "--exercise")
+		in.printed("incidents", "create", "a drill", "--exercise", "--severity", "SEV-4")
+		in.printed("incidents", "note", "i-1", "a drill")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		_, read := in.readExport(t, in.fetch("/ledger/export"))
-		for _, out := range []string{read, in.printed("log")} {
+		for _, out := range []string{read, in.printed("ledger", "log")} {
 			in.says(out, "s-1", "note: a drill", "misuse")
 			for line := range strings.Lines(out) {
 				if marked := strings.Contains(line, "[exercise]"); strings.Contains(line, "a drill") && !marked || strings.Contains(line, "misuse") && marked {
@@ -139,7 +139,7 @@ func TestTheRecordMarksExercises(t *testing.T) {
 				}
 			}
 		}
-		in.says(in.printed("incident", "timeline", "i-1"), "as an exercise")
+		in.says(in.printed("incidents", "timeline", "i-1"), "as an exercise")
 	})
 }
 
@@ -147,11 +147,11 @@ func TestClosingAgainDropsNothingSilently(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("operators", "add", "ben", "--role", "commander")
-		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("operators", "create", "ben", "--role", "commander")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
-		in.printed("incident", "status", "i-1", "resolved")
-		closing := []string{"incident", "close", "i-1", "resolved", "--owner", "c-1=" + firstOperator}
+		in.printed("incidents", "status", "i-1", "resolved")
+		closing := []string{"incidents", "close", "i-1", "resolved", "--owner", "c-1=" + firstOperator}
 		in.printed(closing...)
 		in.says(in.printed(append(closing, "--text", "corrected")...), "not saved")
 		status, _, body := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/incidents/i-1/close", in.a.OperatorToken, `{"reason":"resolved","owners":{"c-1":"ben"}}`)
@@ -165,7 +165,7 @@ func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("incident", "open", "misuse", "--severity", "SEV-2")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-2")
 		in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
 		lead := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})["lead-1"]
 		in.command(lead, http.MethodPost, "/restorations?break_glass=true", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.1,"soak":"1h"},{"share":0.5,"soak":"1h"},{"share":1,"soak":"1h"}]}`, nil)
@@ -193,7 +193,7 @@ func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		for _, id := range []string{"i-1", "i-2"} {
-			in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+			in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 			in.printed("block", "org=acme-"+id, "--incident", id, "--reason", "r")
 		}
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
@@ -207,7 +207,7 @@ func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		for _, id := range []string{"i-1", "i-2"} {
-			in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+			in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 			in.printed("block", "org=acme-"+id, "--incident", id, "--reason", "r")
 		}
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
@@ -236,11 +236,11 @@ func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
 		in := install(t)
 		for i, org := range []string{"acme", "globex"} {
 			n := strconv.Itoa(i + 1)
-			in.printed("signal", "send", "about "+org, "--type", "report.customer", "--source", org)
-			in.printed("incident", "open", "misuse", "--case", "t-"+n, "--severity", "SEV-4")
+			in.printed("signals", "send", "about "+org, "--type", "report.customer", "--source", org)
+			in.printed("incidents", "create", "misuse", "--case", "t-"+n, "--severity", "SEV-4")
 			in.printed("block", "org="+org, "--incident", "i-"+n, "--reason", "r")
 		}
-		in.printed("incident", "merge", "i-2", "i-1", "--reason", "one campaign")
+		in.printed("incidents", "merge", "i-2", "i-1", "--reason", "one campaign")
 		in.printed("lift", "c-2", "--reason", "over for globex")
 		whole := in.fetch("/ledger/export")
 		_, out := in.readExport(t, whole, "--about", "i-1")
@@ -257,14 +257,14 @@ func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		const note, user = "end users in clear text", "jane.doe@acme.example"
-		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		// The advice of the help: a pseudonym, a list and a personal note keep the id out.
 		in.printed("block", "user="+in.pseudonymOf(user), "--incident", "i-1", "--reason", "r")
 		in.loadUsers("campaign", user)
-		in.printed("list", "add", "campaign", "john.doe@acme.example", "--reason", "r")
+		in.printed("callers", "lists", "add", "campaign", "john.doe@acme.example", "--reason", "r")
 		in.printed("block", "--list", "campaign", "--incident", "i-1", "--reason", "r")
-		in.printed("incident", "note", "i-1", "it is "+user, "--personal")
-		exports := [][]string{{"incident", "export", "i-1"}, {"ledger", "export", "--data", in.a.cfg.Data}}
+		in.printed("incidents", "note", "i-1", "it is "+user, "--personal")
+		exports := [][]string{{"incidents", "export", "i-1"}, {"ledger", "export", "--data", in.a.cfg.Data}}
 		for _, args := range exports {
 			if out := in.printed(args...); strings.Contains(out, note) || strings.Contains(out, "doe@") {
 				t.Errorf("%q: %s", args, out)

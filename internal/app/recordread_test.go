@@ -13,7 +13,7 @@ import (
 func firesOnACaseOfAnotherIncident(t *testing.T, marking string) (in *installation, responder string) {
 	in = install(t)
 	responder = in.team(nil, map[string]string{"safety-1": "responder"})["safety-1"]
-	send := []string{"signal", "send", "wrong doses", "--type", "report.customer", "--source", "support", "--model", "sim-large"}
+	send := []string{"signals", "send", "wrong doses", "--type", "report.customer", "--source", "support", "--model", "sim-large"}
 	in.printed(send...)
 	in.command(in.a.OperatorToken, http.MethodPost, "/incidents", `{"title":"doses are wrong","cases":["t-1"]`+marking+`}`, nil)
 	in.printed(append(send, "--data", writeTemp(t, "x.json", `{"topic":"personal-data"}`))...)
@@ -25,7 +25,7 @@ func TestAnIncidentNamesTheSignalThatFiredItsTrigger(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in, _ := firesOnACaseOfAnotherIncident(t, "")
-		for _, text := range []string{in.printed("incident", "show", "i-2"), in.printed("incident", "timeline", "i-2"), in.fetch("/incidents/i-2/export")} {
+		for _, text := range []string{in.printed("incidents", "show", "i-2"), in.printed("incidents", "timeline", "i-2"), in.fetch("/incidents/i-2/export")} {
 			in.says(text, "s-2 of", "t-1")
 		}
 		for _, id := range []string{"i-2", "t-2"} {
@@ -54,11 +54,11 @@ func TestAnExportMarksSignalsAfterADecision(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		send := []string{"--type", "report.customer", "--source", "support", "--model", "sim-large"}
-		in.printed(append([]string{"signal", "send", "early"}, send...)...)
-		in.printed("incident", "open", "misuse", "--case", "t-1", "--severity", "SEV-4")
-		in.printed("decide", "open", "--threat", "tool_misuse", "--model", "sim-large", "--incident", "i-1")
-		in.printed("decide", "do", "d-1", "1", "--reason", "r")
-		in.printed(append([]string{"signal", "send", "late"}, send...)...)
+		in.printed(append([]string{"signals", "send", "early"}, send...)...)
+		in.printed("incidents", "create", "misuse", "--case", "t-1", "--severity", "SEV-4")
+		in.printed("incidents", "decisions", "create", "--threat", "tool_misuse", "--model", "sim-large", "--incident", "i-1")
+		in.printed("incidents", "decisions", "do", "d-1", "1", "--reason", "r")
+		in.printed(append([]string{"signals", "send", "late"}, send...)...)
 		_, out := in.readExport(t, in.fetch("/ledger/export"), "--about", "d-1")
 		if in.says(out, "signal s-1", "(after d-1 was decided) signal s-2"); strings.Count(out, "after d-1") != 1 {
 			t.Error(out)
@@ -86,7 +86,7 @@ func TestASharedApprovalDoesNotGiveACorrectionTheSignalsOfAnother(t *testing.T) 
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		team := in.team(nil, map[string]string{})
-		in.printed("signal", "send", "key scrapes", "--type", "report.customer", "--source", "support")
+		in.printed("signals", "send", "key scrapes", "--type", "report.customer", "--source", "support")
 		in.command(in.a.OperatorToken, http.MethodPost, "/incidents", `{"title":"scraping","cases":["t-1"]}`, nil)
 		in.printed("block", "org=initech", "--reason", "unpaid bill")
 		in.printed("block", "user=u9", "--reason", "r", "--incident", "i-1")

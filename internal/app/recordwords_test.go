@@ -31,16 +31,16 @@ func TestNoOperatorPassesForAndonOrAnother(t *testing.T) {
 			var op api.NamedOperator
 			in.command(in.a.OperatorToken, http.MethodPost, "/operators", `{"name":"ana","role":"responder"}`, &op)
 			in.command(op.Token, http.MethodPost, "/incidents", `{"title":"`+org+`","severity":"SEV-4"}`, nil)
-			in.printed("operators", "rm", op.ID, "--reason", "left")
+			in.printed("operators", "delete", op.ID, "--reason", "left")
 			ids = append(ids, op.ID)
 		}
 		_, read := in.readExport(t, in.fetch("/ledger/export"))
 		for _, id := range ids {
 			in.says(read, "ana ("+id+")", "operator "+id+" (ana) was deleted")
-			in.says(in.printed("log"), "ana ("+id+")", "operator "+id+" (ana) was deleted")
-			in.says(in.printed("log", "--by", "ana"), "ana ("+id+")")
+			in.says(in.printed("ledger", "log"), "ana ("+id+")", "operator "+id+" (ana) was deleted")
+			in.says(in.printed("ledger", "log", "--by", "ana"), "ana ("+id+")")
 		}
-		in.says(in.printed("incident", "timeline", "i-1"), "ana ("+ids[0]+")")
+		in.says(in.printed("incidents", "timeline", "i-1"), "ana ("+ids[0]+")")
 	})
 }
 
@@ -48,10 +48,10 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
 		in.printed("block", "org=globex", "--incident", "i-1", "--reason", "r")
-		in.printed("decide", "open", "lift it?", "--incident", "i-1", "--options", writeTemp(t, "options.json", `[{"title":"block initech","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}]}]`))
+		in.printed("incidents", "decisions", "create", "lift it?", "--incident", "i-1", "--options", writeTemp(t, "options.json", `[{"title":"block initech","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}]}]`))
 		in.command(in.a.OperatorToken, http.MethodPost, "/decisions/d-1/decide", `{"option":2,"rationale":"r","why_not_narrower":"many keys","why_not_broader":"one org","criteria":["a quiet day"]}`, nil)
 		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
 		in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-1/lift?break_glass=true", `{"reason":"alone"}`, nil)
@@ -60,7 +60,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 
 		whole := in.fetch("/ledger/export")
 		_, read := in.readExport(t, whole)
-		for _, text := range []string{read, in.printed("log")} {
+		for _, text := range []string{read, in.printed("ledger", "log")} {
 			in.says(text, "asked 1 other operator...to approve request a-1", "a-1 was approved (1 of 1)", "without the approval of 1 other")
 		}
 		in.says(read, "why not narrower: many keys", "why not broader: one org", "not chosen: option 1, ", "lift when: a quiet day")

@@ -31,7 +31,7 @@ func TestTheLargePromptOfAStreamIsRecognised(t *testing.T) {
 				last, calls = h.Get("Andon-Request-Id"), calls+1
 			}
 			in.recorded("model=sim-small", calls)
-			return strings.Contains(in.printed("requests", "--like", last, "--by", "prompt", "--common"), "1 other caller")
+			return strings.Contains(in.printed("requests", "related", last, "--by", "prompt", "--common"), "1 other caller")
 		})
 	})
 }

@@ -56,15 +56,15 @@ func TestAReportFromTheFormToItsErasure(t *testing.T) {
 		in.command(in.a.OperatorToken, http.MethodGet, "/reports", "", &list)
 		id := list.Reports[0].ID
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/reports?case=t-1").reads(id, markup, "Contact: "+markup)
-		if out := in.printed("reports", "show", id); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | its case: andon lift c-1\n") {
+		if out := in.printed("signals", "reports", "show", id); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | its case: andon lift c-1\n") {
 			t.Errorf("%q", out)
 		}
 		in.printed("cases", "close", "t-1", "benign")
 		const password = `{"password":"correct horse battery staple"}`
 		in.command(in.a.OperatorToken, http.MethodPut, "/password", password, nil)
 		in.command(in.a.OperatorToken, http.MethodPost, "/step-up", password, nil)
-		in.printed("reports", "erase", id, "--reason", "asked for")
-		if out := in.printed("reports", id); strings.Contains(out, "bold") || !strings.Contains(out, "text and contact erased") {
+		in.printed("signals", "reports", "erase", id, "--reason", "asked for")
+		if out := in.printed("signals", "reports", id); strings.Contains(out, "bold") || !strings.Contains(out, "text and contact erased") {
 			t.Error(out)
 		}
 		if _, _, answer := in.do(http.MethodPost, form+"/status", "", `{"receipt":"`+sent.Receipt+`"}`); !strings.Contains(answer, `"closed"`) {

@@ -160,7 +160,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 		if ids := in.inOrder(); len(ids) > 0 || len(served("zebra")) != len(keys) {
 			t.Errorf("still in force: %v", ids)
 		}
-		in.says(in.printed("restorations", "ls"), "rs-1  done", "3 of 3")
+		in.says(in.printed("restorations", "list"), "rs-1  done", "3 of 3")
 	})
 }
 
@@ -203,7 +203,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 			t.Errorf("it ends at %s, in the middle of %q", stop.ExpiresAt, stop.Restoration)
 		}
 		in.eventually("the baseline is in the ledger", func() bool {
-			return strings.Contains(in.printed("log"), "latency from before correction c-1 were recorded")
+			return strings.Contains(in.printed("ledger", "log"), "latency from before correction c-1 were recorded")
 		})
 		desk.gets(in, "Until: further notice") // the stage is for acme, but the end moves
 
@@ -306,7 +306,7 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 		if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); strings.Contains(strings.Join(v.Warnings, " "), "does not lift") {
 			t.Errorf("%q", v.Warnings)
 		}
-		if review := in.printed("after-action", "show", "c-1", "--full"); !strings.Contains(review, "applied c-1: Model sim-large stopped.") || strings.Contains(review, "access restored") {
+		if review := in.printed("postmortems", "show", "c-1", "--full"); !strings.Contains(review, "applied c-1: Model sim-large stopped.") || strings.Contains(review, "access restored") {
 			t.Errorf("the stop was applied to all callers:\n%s", review)
 		}
 	})

@@ -37,7 +37,7 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 			t.Errorf("a planned restart has paused the restoration: %+v", v)
 		}
 		testx.WaitFor(t, "the ledger has the errors", func() bool {
-			_, entries := f.andon("log", "-o", "json")
+			_, entries := f.andon("ledger", "log", "-o", "json")
 			return strings.Contains(entries, recovery.TypeSoaked)
 		})
 

@@ -50,12 +50,12 @@ func TestApplicationsSurviveARestore(t *testing.T) {
 		testx.WaitFor(t, "both are recovered", func() bool { return slices.Equal(f.waiting(), []string{"app:reader", "app:writer"}) })
 		keys = append(keys, key("reader"))
 		check("after the restore", 403, 200, 403, 200, 403)
-		for _, command := range []string{"status --all", "adopt"} {
+		for _, command := range []string{"status --all", "backups adopt"} {
 			if _, text := f.andon(strings.Fields(command)...); !strings.Contains(text, "reader is registered for medical") || !strings.Contains(text, "writer is not registered") {
 				t.Errorf("%s: %s", command, text)
 			}
 		}
-		if code, text := f.andon("drop", "app:reader", "--reason", "r"); code == 0 || !strings.Contains(text, "andon callers apps delete") {
+		if code, text := f.andon("backups", "drop", "app:reader", "--reason", "r"); code == 0 || !strings.Contains(text, "andon callers apps delete") {
 			t.Errorf("drop: %d %s", code, text)
 		}
 		f.do("POST", "/recovered/app:writer/adopt", `{"reason":"r"}`, nil)
@@ -88,12 +88,12 @@ func TestTheNextStepsOfChangedItems(t *testing.T) {
 		f.restore(copied)
 		f.startControl()
 		testx.WaitFor(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
-		for _, args := range [][]string{{"status", "--all"}, {"adopt"}, {"adopt", f.waiting()[0], "--reason", "r"}} {
+		for _, args := range [][]string{{"status", "--all"}, {"backups", "adopt"}, {"backups", "adopt", f.waiting()[0], "--reason", "r"}} {
 			if _, text := f.andon(args...); !strings.Contains(text, "andon lift "+stop) {
 				t.Errorf("%v: %s", args, text)
 			}
 		}
-		if code, text := f.andon("drop", "list:ban", "--reason", "r"); code != 0 || !strings.Contains(text, "gw-1") || f.call("gw-1", f.key, "sim-small") != 200 {
+		if code, text := f.andon("backups", "drop", "list:ban", "--reason", "r"); code != 0 || !strings.Contains(text, "gw-1") || f.call("gw-1", f.key, "sim-small") != 200 {
 			t.Errorf("drop: %d %s", code, text)
 		}
 	})

@@ -126,10 +126,10 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 		f.do("POST", "/recovered/"+stop+"/drop", `{"reason":"over"}`, nil)
 		f.do("POST", "/corrections/"+use+"/acknowledge", `{"org":"acme","reason":"a letter"}`, nil)
 		f.do("POST", "/corrections/"+block+"/unlink", `{"link":"device=d-1","reason":"a library"}`, nil)
-		if _, text := f.andon("except", block, "user=user-8", "--from-scope", "--reason", "r"); !strings.Contains(text, block) {
+		if _, text := f.andon("corrections", "except", block, "user=user-8", "--from-scope", "--reason", "r"); !strings.Contains(text, block) {
 			t.Error(text)
 		}
-		if _, text := f.andon("adopt"); !strings.Contains(text, "No changes recovered") {
+		if _, text := f.andon("backups", "adopt"); !strings.Contains(text, "No changes recovered") {
 			t.Errorf("done again, and it still says: %s", text)
 		}
 	})

@@ -18,7 +18,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFleet(t, "gw-1")
 		f.settled()
-		if _, text := f.andon("pulls"); !strings.Contains(text, "nothing to review") || strings.Contains(text, "restore") {
+		if _, text := f.andon("approvals", "reviews"); !strings.Contains(text, "nothing to review") || strings.Contains(text, "restore") {
 			t.Errorf("before any restore: %s", text)
 		}
 		copied := f.backup()
@@ -33,7 +33,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 		testx.WaitFor(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
 		named := func(when string) {
 			t.Helper()
-			_, text := f.andon("pulls")
+			_, text := f.andon("approvals", "reviews")
 			if !strings.Contains(text, "Hard stop "+stop+" has no review") || !strings.Contains(text, "break-glass after that backup") || strings.Contains(text, "nothing to review") || strings.Contains(text, block) {
 				t.Errorf("%s: %s", when, text)
 			}
@@ -41,7 +41,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 		named("recovered")
 		f.do("POST", "/recovered/"+stop+"/adopt", `{"reason":"r"}`, nil)
 		named("adopted")
-		if code, text := f.andon("adopt", stop, "--reason", "r"); code != 1 || strings.Contains(text, "try: "+block) {
+		if code, text := f.andon("backups", "adopt", stop, "--reason", "r"); code != 1 || strings.Contains(text, "try: "+block) {
 			t.Errorf("adopted again: %d %s", code, text)
 		}
 		f.do("POST", "/corrections/"+stop+"/lift", `{"reason":"over"}`, nil)
@@ -71,7 +71,7 @@ func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
 		f.newKey()
 		f.settled()
 		testx.WaitFor(t, "the lift is known to be undone", func() bool { return len(f.waiting()) == 1 })
-		for _, verb := range []string{"status --all", "adopt"} {
+		for _, verb := range []string{"status --all", "backups adopt"} {
 			if _, text := f.andon(strings.Fields(verb)...); strings.Contains(text, "drop "+block) || !strings.Contains(text, "approvals show a-1") {
 				t.Errorf("%s: %s", verb, text)
 			}

@@ -43,7 +43,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	ids := r.callers()
 	r.settled()
 	file := t.TempDir() + "/x.tar"
-	if code, text := r.andon("backup", file); code != 0 {
+	if code, text := r.andon("backups", "create", file); code != 0 {
 		t.Fatal(code, text)
 	}
 	r.restrict(ids)
@@ -54,11 +54,11 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	name := f.cfg.Gateway.Name
 	testx.WaitFor(t, "all is refused before the loss", func() bool { return r.refused(name) == nil })
 
-	if code, text := r.andon("restore-backup", file); code != 1 || !strings.Contains(text, "stop Andon before") {
+	if code, text := r.andon("backups", "restore", file); code != 1 || !strings.Contains(text, "stop Andon before") {
 		t.Errorf("while Andon runs: %d %s", code, text)
 	}
 	r.stopAll()
-	code, text := r.andon("restore-backup", file)
+	code, text := r.andon("backups", "restore", file)
 	_, move, _ := strings.Cut(text, "mv ")
 	from, to, ok := strings.Cut(strings.TrimSpace(move), " ")
 	if code != 1 || !ok {
@@ -67,7 +67,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	if err := os.Rename(from, to); err != nil {
 		t.Fatal(err)
 	}
-	if code, text := r.andon("restore-backup", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+to) {
+	if code, text := r.andon("backups", "restore", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+to) {
 		t.Fatal(code, text)
 	}
 	r.startAll()
@@ -75,8 +75,8 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	r.newKey()
 	r.settled()
 	r.stillRefused("an ordinary command")
-	for _, verb := range []string{"status --all", "adopt"} { // scheduled corrections are not reported as in force
-		says := map[string]string{"status --all": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "adopt": "; starts in "}[verb]
+	for _, verb := range []string{"status --all", "backups adopt"} { // scheduled corrections are not reported as in force
+		says := map[string]string{"status --all": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "backups adopt": "; starts in "}[verb]
 		if code, text := r.andon(strings.Fields(verb)...); code != 0 || strings.Count(text, says) != 1 {
 			t.Errorf("%s: %d %s", verb, code, text)
 		}
@@ -94,7 +94,7 @@ func TestRestoreASecondTime(t *testing.T) {
 	key, name, old := f.newKey(), f.cfg.Gateway.Name, f.cfg.Data+".old"
 	f.settled()
 	file := t.TempDir() + "/x.tar"
-	if code, text := f.andon("backup", file); code != 0 {
+	if code, text := f.andon("backups", "create", file); code != 0 {
 		t.Fatal(code, text)
 	}
 	for round, from := range []string{old, filepath.Join(old, filepath.Base(f.cfg.Data))} {
@@ -110,7 +110,7 @@ func TestRestoreASecondTime(t *testing.T) {
 		if err := os.Rename(f.cfg.Data, from); err != nil {
 			t.Fatal(err)
 		}
-		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+from+".\n") {
+		if code, text := f.andon("backups", "restore", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+from+".\n") {
 			t.Fatal(code, text)
 		}
 		f.startAll()
@@ -120,7 +120,7 @@ func TestRestoreASecondTime(t *testing.T) {
 	}
 	f.settled()
 	testx.WaitFor(t, "all three are recovered", func() bool { return len(f.waiting()) == 3 })
-	code, text := f.andon("adopt")
+	code, text := f.andon("backups", "adopt")
 	for _, want := range []string{"Organization acme blocked", "Tool calc disabled", "tokens capped at 5...sim-large...acme...90%"} {
 		if code != 0 || !wordstest.Contains(text, want) {
 			t.Errorf("andon backups adopt does not say %q: %d %s", want, code, text)
@@ -141,7 +141,7 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	f.correct(stopLarge)
 	f.settled()
 	file := t.TempDir() + "/x.tar"
-	if code, text := f.andon("backup", file); code != 0 {
+	if code, text := f.andon("backups", "create", file); code != 0 {
 		t.Fatal(code, text)
 	}
 	f.stopAll()
@@ -152,7 +152,7 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Nothing was ever erased, so the command does not ask about erasures.
-	if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "searched "+f.cfg.Data+".old") || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked since then work again") || strings.Contains(text, "erased") {
+	if code, text := f.andon("backups", "restore", file); code != 0 || !strings.Contains(text, "searched "+f.cfg.Data+".old") || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked since then work again") || strings.Contains(text, "erased") {
 		t.Fatal(code, text)
 	}
 	f.startAll()

@@ -118,7 +118,7 @@ func TestPin_ARollbackIsRealOrReported(t *testing.T) {
 				t.Errorf("probes find the pin to %s %s", version, state)
 			}
 			var out strings.Builder
-			cli.Main(t.Context(), cli.Env{Network: bubble.Network(t), Args: []string{"probe", made.ID, "--from-here", "-o", "json", "--server", in.a.ControlURL(), "--token", op},
+			cli.Main(t.Context(), cli.Env{Network: bubble.Network(t), Args: []string{"corrections", "probe", made.ID, "--from-here", "-o", "json", "--server", in.a.ControlURL(), "--token", op},
 				Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: func(string) (string, bool) { return "", false }})
 			if got := out.String(); !strings.Contains(got, "but the provider responded with") {
 				t.Errorf("probe --from-here does not doubt the pin to %s: %s", version, got)

@@ -22,7 +22,7 @@ func TestConsoleAndCommandLineWarnAlike(t *testing.T) {
 		const refused = "dependent system support-customers) currently get the fallback model sim-small, and will be refused"
 		in.says(in.printed("stop", "sim-small", "--preview"), refused)
 		in.printed("block", "key=k-1", "--reason", "r")
-		in.says(in.printed("playbook", "simulate", "misused-account", "--var", "key=k-1"), "has the same effect")
+		in.says(in.printed("playbooks", "simulate", "misused-account", "--var", "key=k-1"), "has the same effect")
 
 		var list api.ProposalList
 		in.command(in.a.OperatorToken, "POST", "/proposals", `{"threat":"unknown","scope":{"models":["sim-small"]}}`, &list)

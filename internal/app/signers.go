@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 
-	"andon/internal/lib/keyfile"
 	"andon/internal/lib/keyring"
 	"andon/internal/lib/store"
+	"andon/internal/lib/textfile"
 	"andon/order"
 )
 
@@ -61,6 +61,9 @@ func isKeyFile(source string) bool { return strings.HasPrefix(cmp.Or(source, fir
 // loadOrderKey reads a key that signs orders. It creates a missing key only if create is set.
 func loadOrderKey(files store.Store, name string, create bool) (order.Signer, error) {
 	text, err := files.Read(name)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	if err != nil && (!create || !errors.Is(err, store.ErrNotFound)) {
 		return order.Signer{}, fmt.Errorf("cannot open the signing key: %w", err)
 	}
@@ -68,7 +71,7 @@ func loadOrderKey(files store.Store, name string, create bool) (order.Signer, er
 		return order.LoadOrCreate(dir.Path(name))
 	}
 	if err == nil {
-		return order.ParseSigner(strings.TrimSpace(string(keyfile.Decode(text))))
+		return order.ParseSigner(strings.TrimSpace(string(text)))
 	}
 	signer, err := order.GenerateSigner()
 	if err == nil {

@@ -75,7 +75,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 		send(`{"to":["public"],"incident":"i-1","kind":"last","text":"it is over"}`)
 		in.says(shows(base+"/", "No ongoing incident"), "Resolved")
 		in.says(read(base+"/feed.atom"), "it is over", "for everyone")
-		in.says(in.printed("status-pages", "show", "i-1"), own)
+		in.says(in.printed("notices", "pages", "show", "i-1"), own)
 
 		in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "internal reason") // with the model's own fallback
 		send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)

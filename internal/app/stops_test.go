@@ -99,7 +99,7 @@ func (p *plane) stop() {
 
 func (p *plane) url() string { return "https://" + p.cfg.Control.Listen }
 
-// andon runs a command as the first operator, unless it has --token.
+// andon playbooks runs a command as the first operator, unless it has --token.
 func (p *plane) andon(args ...string) (code int, printed string) {
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_SERVER": p.url(), "ANDON_TOKEN": "op_" + podSecret, "ANDON_CA": p.cfg.Layout().CA() + ".crt"}
@@ -195,9 +195,9 @@ func TestPods_ReplacedPodIsNotForgotten(t *testing.T) {
 		after := time.Now().Format(time.RFC3339Nano)
 
 		file := filepath.Join(t.TempDir(), "requests")
-		p.says(p.expectExit(1, "requests", "--export", file+"1", "--since", since), "gateway pod-2", "the gateway left")
-		p.says(p.expectExit(1, "requests", "--export", file+"2"), "gateway pod-2")
-		p.expectExit(0, "requests", "--export", file+"3", "--since", after)
+		p.says(p.expectExit(1, "requests", "export", file+"1", "--since", since), "gateway pod-2", "the gateway left")
+		p.says(p.expectExit(1, "requests", "export", file+"2"), "gateway pod-2")
+		p.expectExit(0, "requests", "export", file+"3", "--since", after)
 		for _, path := range []string{"/requests", "/traffic", "/usage"} {
 			var answer struct {
 				Missing []api.MissingRecord `json:"missing"`

@@ -75,7 +75,7 @@ func (r *recordingInstallation) sendText(model, text string) {
 
 func (r *recordingInstallation) searchText(wantCode int, flags ...string) string {
 	r.t.Helper()
-	return r.exitsWith(wantCode, append([]string{"requests", "--search", searchedText, "--incident", "i-1", "--reason", "test"}, flags...)...)
+	return r.exitsWith(wantCode, append([]string{"requests", "search", searchedText, "--incident", "i-1", "--reason", "test"}, flags...)...)
 }
 
 func TestSearchTranscripts_ADeletionBeforeKeepIsAGap(t *testing.T) {

@@ -68,7 +68,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 		for _, status := range []string{"investigating", "contained", "resolved"} {
 			in.post("/incidents/i-1/status", `{"to":"`+status+`"}`)
 		}
-		in.says(in.printed("incident", "close", "i-1", "resolved"), "The incident is closed, but eval ev-1 is failing")
+		in.says(in.printed("incidents", "close", "i-1", "resolved"), "The incident is closed, but eval ev-1 is failing")
 		var postmortem api.AfterAction
 		in.command(in.a.OperatorToken, "GET", "/after-actions/i-1", "", &postmortem)
 		in.says(fmt.Sprint(postmortem.Summary), "An override let restoration rs-1 continue although eval ev-1 is failing",
@@ -100,7 +100,7 @@ func TestLift_WarnsOfFailingEval(t *testing.T) {
 		in.stoppedForIncident(in.a.OperatorToken)
 		in.failEval("moon")
 		in.colleague("lead-1", "commander").opens("/corrections/c-1/lift").reads("eval ev-1 is failing (moon)")
-		in.says(in.printed("restore", "--before", "c-1", "--preview"), "warning: Access is being restored although eval ev-1 is failing")
+		in.says(in.printed("corrections", "revert", "--before", "c-1", "--preview"), "warning: Access is being restored although eval ev-1 is failing")
 		var lifted api.Correction
 		in.command(in.a.OperatorToken, "POST", "/corrections/c-1/lift", because, &lifted)
 		if !slices.ContainsFunc(lifted.Warnings, func(w api.Warning) bool { return w.Code == "eval_unmet" }) {

@@ -30,8 +30,8 @@ func TestAnAppealOfACallThatARevocationCutNamesTheCause(t *testing.T) {
 		in.recorded("", 1)
 
 		_, a := in.sendAppeal(request, "ours")
-		in.says(in.printed("appeals", "ls"), "request cut")
-		in.says(in.printed("appeals", "show", a.ID), "invalid_api_key", "andon keys create")
+		in.says(in.printed("callers", "appeals", "list"), "request cut")
+		in.says(in.printed("callers", "appeals", "show", a.ID), "invalid_api_key", "andon keys create")
 		in.says(in.printed("explain", request), "revoked")
 		in.says(in.printed("requests"), "invalid_api_key")
 		v := in.visitor(in.a.control.LocalLink(firstOperator, false))
@@ -49,7 +49,7 @@ func TestARestoreNamesOtherOpenIncidents(t *testing.T) {
 			in.printed("block", "org="+org, "--incident", []string{"i-1", "i-2"}[i], "--reason", "misuse")
 		}
 		for _, before := range []string{"i-1", "c-1"} {
-			if out := in.printed("restore", "--before", before, "--preview"); !strings.Contains(out, "incident i-2") || strings.Contains(out, "incident i-1") {
+			if out := in.printed("corrections", "revert", "--before", before, "--preview"); !strings.Contains(out, "incident i-2") || strings.Contains(out, "incident i-1") {
 				t.Error(out)
 			}
 		}

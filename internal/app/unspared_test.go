@@ -26,7 +26,7 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 		if out := in.printed("corrections"); strings.Contains(out, "exempts nobody") {
 			t.Error(out)
 		}
-		if out := in.printed("except", "c-1", "user=erin", "--reason", "r"); strings.Count(out, "user erin exempts nobody") != 1 {
+		if out := in.printed("corrections", "except", "c-1", "user=erin", "--reason", "r"); strings.Count(out, "user erin exempts nobody") != 1 {
 			t.Error(out)
 		}
 		in.printed("block", "user=ann,bob", "--except", "user=dave", "--reason", "r")
@@ -40,7 +40,7 @@ func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
 		in := install(t)
 		in.loadUsers("campaign", "u-7", "u-8")
 		in.printed("block", "--list", "campaign", "--reason", "r")
-		out := in.printed("except", "c-1", "user=u-7", "--reason", "r")
+		out := in.printed("corrections", "except", "c-1", "user=u-7", "--reason", "r")
 		if strings.Count(out, "warning:") != 1 {
 			t.Error(out)
 		}
@@ -57,7 +57,7 @@ func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 		in.loadUsers("alike", pseudonym)
 		in.loadUsers("campaign", "u-11", "u-12", "u-13")
 		in.printed("block", "--list", "campaign", "--reason", "r")
-		if out := in.printed("list", "remove", "campaign", "u-12", "--reason", "r"); strings.Contains(out, "alike") {
+		if out := in.printed("callers", "lists", "remove", "campaign", "u-12", "--reason", "r"); strings.Contains(out, "alike") {
 			t.Errorf("no correction names that list: %s", out)
 		}
 		in.printed("block", "--list", "alike", "--reason", "r")
@@ -68,7 +68,7 @@ func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 				t.Errorf("%v: %s", args, out)
 			}
 		}
-		warns("list", "remove", "campaign", "u-11", "--stay-off")
+		warns("callers", "lists", "remove", "campaign", "u-11", "--stay-off")
 		in.says(in.printed("explain", "user=u-11"), "c-2")
 		in.printed("block", "user=u-11", "--reason", "r")
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/corrections/c-3/lift").reads("explain user=u-11")
@@ -77,7 +77,7 @@ func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 		in.printed("block", "user=u-11", "org=acme", "--for", "1h", "--reason", "r")
 		warns("lift", "c-4", "c-5")
 		in.printed("block", "user=u-11,u-14", "--reason", "r")
-		warns("except", "c-6", "user=u-11", "--from-scope")
-		warns("except", "c-1", "user=u-11")
+		warns("corrections", "except", "c-6", "user=u-11", "--from-scope")
+		warns("corrections", "except", "c-1", "user=u-11")
 	})
 }

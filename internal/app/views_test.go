@@ -57,7 +57,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		get := func(path string, out any) { in.command(in.a.OperatorToken, "GET", path, "", out) }
 		in.says(in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses", "--yes"), "Ended 2 running requests")
 		in.eventually("both times to effect are in the ledger", func() bool {
-			return strings.Count(in.printed("log", "--type", "effect"), " was enforced on ") >= 2
+			return strings.Count(in.printed("ledger", "log", "--type", "effect"), " was enforced on ") >= 2
 		})
 		var made, later api.Correction
 		get("/corrections/c-1", &made)
@@ -73,7 +73,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 			t.Errorf("%+v, %+v", e.Models, e.Depends)
 		}
 		in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the API key and the user")
-		in.says(in.printed("dependants"), "on fallback, c-2; access partly restored under c-2")
+		in.says(in.printed("plan", "dependents"), "on fallback, c-2; access partly restored under c-2")
 		in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
 		in.eventually("the gateway has confirmed the stage in the new policy", func() bool {
 			return strings.Contains(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")

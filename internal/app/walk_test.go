@@ -59,8 +59,8 @@ func enrolled(t *testing.T, f *fleet, name, roles string) string {
 			t.Fatalf("%d %s", code, out)
 		}
 	}
-	run("operators", "add", name, "--role", roles)
-	run("operators", "enrol", "--token", op.Token)
+	run("operators", "create", name, "--role", roles)
+	run("operators", "enroll", "--token", op.Token)
 	return op.Token
 }
 
@@ -206,7 +206,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newWalkFleet(t)
-		report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
+		report := []string{"signals", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
 		bubble.Case(t, "one step after the other", func(t *testing.T) {
 			w := walker(t, f, "ada")
 			w.do(report...)
@@ -288,7 +288,7 @@ func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
 				t.Fatalf("%d %s", code, out)
 			}
 		}
-		report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
+		report := []string{"signals", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
 		bubble.Case(t, "one step after the other", func(t *testing.T) {
 			w := &walk{fleet: f, t: t, token: responder, team: team}
 			w.do(report...)
@@ -304,7 +304,7 @@ func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
 		bubble.Case(t, "an exercise", func(t *testing.T) {
 			w := &walk{fleet: f, t: t, token: responder, team: team}
 			w.do(append(report, "--exercise")...)
-			if out := w.do("incident", "open", "drill", "--case", "t-3", "--exercise"); !strings.Contains(out, "[exercise] drill") {
+			if out := w.do("incidents", "create", "drill", "--case", "t-3", "--exercise"); !strings.Contains(out, "[exercise] drill") {
 				t.Error("it looks like a real incident")
 			}
 			w.follow("")

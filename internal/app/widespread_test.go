@@ -134,7 +134,7 @@ func TestWidespreadTemplate_IsFoundAndBlocked(t *testing.T) {
 			sent := int64(math.Round(c.share * 300))
 
 			for _, flag := range []string{"", "--common-text"} {
-				found := readOutput[api.RequestList](g, "andon requests --like "+reported+" "+flag).Like
+				found := readOutput[api.RequestList](g, "andon requests related "+reported+" "+flag).Like
 				var requests int64
 				for _, caller := range found.Callers {
 					requests += caller.Requests
@@ -252,11 +252,11 @@ func TestFindings_ReachTitleNoticesAndPostmortem(t *testing.T) {
 	a.awaitOutput("andon requests "+last.requestID, "served")
 	const found = "7 users of 2 customers sent 36 requests, starting on"
 	for _, step := range [][2]string{
-		{"requests --like t-1", "Saved on t-1: " + found},
+		{"requests related t-1", "Saved on t-1: " + found},
 		{"incidents create --case t-1", "i-1"},
-		{"requests --like i-1 --org initech", "Found"}, // A smaller result replaces nothing.
+		{"requests related i-1 --org initech", "Found"}, // A smaller result replaces nothing.
 		{"incidents show i-1", found},
-		{"requests --like i-1 --make-list found --reason test", "7 users"},
+		{"requests related i-1 --make-list found --reason test", "7 users"},
 		{"block --list found org=acme org=initech --incident i-1 --reason test", "Blocked 7 users (5 at acme, 2 at initech)"},
 		{"filter --like i-1 --all --incident i-1 --reason test", "a prompt and its variants"},
 		{"notices send --to desk@acme.example --org acme --incident i-1", "We have blocked 5 of your users."},

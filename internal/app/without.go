@@ -12,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/keyfile"
 	"andon/internal/lib/netx"
 	"andon/ledger"
 	"andon/order"
@@ -168,7 +170,7 @@ func (m *missing) answer(network netx.Network, address string) {
 		return
 	}
 	m.server = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/problem+json")
+		api.SetProblemHeaders(w.Header())
 		w.Header().Set("Retry-After", "10")
 		w.WriteHeader(http.StatusServiceUnavailable)
 		w.Write(append(body, '\n'))
@@ -200,7 +202,7 @@ func (a *App) keepAnchor(anchor order.PublicKey) {
 // keptAnchor returns the key that keepAnchor stored, or the configured order key if there is
 // none.
 func (a *App) keptAnchor() (order.PublicKey, error) {
-	text, err := os.ReadFile(a.cfg.Layout().Anchor())
+	text, err := keyfile.Read(a.cfg.Layout().Anchor())
 	if err == nil {
 		return order.ParsePublicKey(strings.TrimSpace(string(text)))
 	}

@@ -34,7 +34,7 @@ func TestAgents_ShowSaysWhatTheSessionCalled(t *testing.T) {
 		if strings.Contains(shown.out, "cut 200") || strings.Contains(shown.out, "Showing the latest") {
 			t.Errorf("the output is: %s", shown.out)
 		}
-		if old := f.run(t, "callers", "sessions", "show", "run-17"); old.out != shown.out {
+		if old := f.run(t, "agents", "show", "run-17"); old.out != shown.out {
 			t.Errorf("the released spelling prints: %s", old.out)
 		}
 	})

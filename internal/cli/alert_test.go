@@ -12,18 +12,18 @@ func TestAlerts(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /alerts", 200, `{"alerts":[
-		{"name":"pager","host":"https://hooks.example.com","events":["pull","glass"],"state":"ready","waiting":0,"last_delivered":{"entry":12,"type":"alert.pull","at":"2026-11-20T11:50:00Z"}},
-		{"name":"chat","host":"https://chat.example.com","events":["pull"],"state":"failing","waiting":64,"more":true,"failing_since":"2026-11-20T11:00:00Z","next_try_at":"2026-11-20T12:00:30Z","error":"it answered 503"}]}`).
+		{"name":"pager","kind":"webhook","host":"https://hooks.example.com","events":["pull","glass"],"state":"ready","waiting":0,"last_delivered":{"entry":12,"type":"alert.pull","at":"2026-11-20T11:50:00Z"}},
+		{"name":"chat","kind":"webhook","host":"https://chat.example.com","events":["pull"],"state":"failing","waiting":64,"more":true,"failing_since":"2026-11-20T11:00:00Z","next_try_at":"2026-11-20T12:00:30Z","error":"it answered 503"}]}`).
 			on("POST /alerts/pager/test", 200, `{"name":"pager","delivered":true,"status":204,"took_ms":3.5,"enabled":true}`).
 			on("POST /alerts/chat/test", 200, `{"name":"chat","delivered":false,"status":503,"took_ms":3.5,"error":"it answered 503\u001b[31m"}`)
-		r := f.run(t, "alerts", "ls")
+		r := f.run(t, "alerts", "list")
 		r.wantGolden(t, 0)
 		for _, line := range strings.Split(r.out, "\n") {
 			if len(line) > 130 {
 				t.Errorf("%d columns: %s", len(line), line)
 			}
 		}
-		f.run(t, "alerts", "ls", "-o", "json").want(t, 0, `"failing_since":"2026-11-20T11:00:00Z"`)
+		f.run(t, "alerts", "list", "-o", "json").want(t, 0, `"failing_since":"2026-11-20T11:00:00Z"`)
 		f.run(t, "alerts", "test", "pager").wantGolden(t, 0)
 		r = f.run(t, "alerts", "test", "chat")
 		r.wantGolden(t, 1)
@@ -32,7 +32,7 @@ func TestAlerts(t *testing.T) {
 		}
 		f.run(t, "alerts", "test", "chat", "-o", "json").want(t, 1, `"delivered":false`)
 		f.run(t, "alerts", "test").wantGolden(t, 2)
-		newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "ls").wantGolden(t, 0, "andon alerts create")
+		newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "list").wantGolden(t, 0, "andon alerts create")
 	})
 }
 
@@ -47,9 +47,9 @@ func TestOnCall(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /on-call", 200, onCallNow)
-		f.run(t, "on-call").wantGolden(t, 0, "add a shift...apply the plan")
-		f.run(t, "on-call", "-o", "json").want(t, 0, `"duty":"team/safety"`)
-		newFake(t).on("GET /on-call", 200, `{"at":"2026-11-20T12:00:00Z","rosters":[],"gaps":[],"people":[]}`).run(t, "on-call").wantGolden(t, 0)
+		f.run(t, "operators", "on-call").wantGolden(t, 0, "add a shift...apply the plan")
+		f.run(t, "operators", "on-call", "-o", "json").want(t, 0, `"duty":"team/safety"`)
+		newFake(t).on("GET /on-call", 200, `{"at":"2026-11-20T12:00:00Z","rosters":[],"gaps":[],"people":[]}`).run(t, "operators", "on-call").wantGolden(t, 0)
 	})
 }
 

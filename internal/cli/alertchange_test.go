@@ -27,7 +27,7 @@ func TestAlerts_CreateAndDelete(t *testing.T) {
 				t.Errorf("the request lacks %s: %s", want, sent)
 			}
 		}
-		f.run(t, "config", "alerts", "delete", "chat").want(t, 0, "Deleted destination chat", "could not tell...503")
+		f.run(t, "alerts", "delete", "chat").want(t, 0, "Deleted destination chat", "could not tell...503")
 	})
 }
 

@@ -19,14 +19,14 @@ func TestListsAreReadToTheirEnd(t *testing.T) {
 		f := newFake(t).on("GET /tokens", 200, `{"tokens":[{"id":"at-1","name":"pager","operator":"op-1","last_used_at":"2026-11-20T12:00:00Z","newer":1}],"next":"at-1"}`).
 			on("GET /tokens", 200, `{"tokens":[{"id":"at-2","name":"probe","operator":"op-2","last_used_at":"2026-11-20T09:00:00Z"},{"id":"at-3","name":"new"}]}`).
 			on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea"}]}`)
-		f.run(t, "tokens", "ls", "-o", "json").want(t, 0, `[{"id":"at-1"`, `"newer":1`, `{"id":"at-3","name":"new"}]`)
-		f.on("GET /tokens", 200, `{"tokens":[],"next":"at-9"}`).run(t, "tokens", "ls").want(t, 0, "at-2", "bea", "2026-11-20 09h UTC", "at-3")
-		f.run(t, "tokens", "ls").wantGolden(t, 1)
-		f.on("GET /join-tokens", 200, `{}`).run(t, "join-token", "ls", "-o", "json").want(t, 0, "[]\n")
+		f.run(t, "auth", "tokens", "list", "-o", "json").want(t, 0, `[{"id":"at-1"`, `"newer":1`, `{"id":"at-3","name":"new"}]`)
+		f.on("GET /tokens", 200, `{"tokens":[],"next":"at-9"}`).run(t, "auth", "tokens", "list").want(t, 0, "at-2", "bea", "2026-11-20 09h UTC", "at-3")
+		f.run(t, "auth", "tokens", "list").wantGolden(t, 1)
+		f.on("GET /join-tokens", 200, `{}`).run(t, "gateways", "join-tokens", "list", "-o", "json").want(t, 0, "[]\n")
 		f.on("GET /approvals", 200, `{"approvals":null}`).run(t, "approvals").wantGolden(t, 0)
-		f.on("GET /keys", 200, `{"keys":{}}`).run(t, "keys", "ls").wantGolden(t, 1)
+		f.on("GET /keys", 200, `{"keys":{}}`).run(t, "keys", "list").wantGolden(t, 1)
 		g := newFake(t).on("GET /tokens", 200, `{"tokens":[{"id":"at-1","name":"pager","operator":"op-1","last_used_at":"2026-11-20T12:00:00Z"}]}`)
-		g.run(t, "tokens", "ls").wantGolden(t, 0, "op-1")
+		g.run(t, "auth", "tokens", "list").wantGolden(t, 0, "op-1")
 	})
 }
 
@@ -42,13 +42,13 @@ func TestPeopleAreNamed(t *testing.T) {
 			on("GET /incidents/i-1/timeline", 200, `{"entries":[{"seq":4,"at":"2026-11-20T11:00:00Z","type":"decision.made","actor":"op-5","text":"d-1 decided by op-5: option 1"},
 			{"seq":5,"at":"2026-11-20T11:01:00Z","type":"incident.note","actor":"op-5","text":"the reporter is …","commitment":"ab12"},
 			{"seq":6,"at":"2026-11-20T11:01:00Z","type":"incident.note","actor":"op-5","text":"","commitment":"cd34","erased":true}]}`)
-		for _, args := range []string{"evidence show e-1", "plan show", "plan versions", "incident ls"} {
+		for _, args := range []string{"incidents evidence show e-1", "plan show", "plan versions", "incidents list"} {
 			r := f.run(t, strings.Fields(args)...)
 			if r.want(t, 0, "eve"); strings.Contains(r.out, "op-5") {
 				t.Errorf("andon %s: %s", args, r.out)
 			}
 		}
-		r := f.run(t, "incident", "timeline", "i-1")
+		r := f.run(t, "incidents", "timeline", "i-1")
 		if r.wantGolden(t, 0, "(erased)"); strings.Contains(r.out, "cd34") {
 			t.Error("what was erased is offered to be erased")
 		}
@@ -60,7 +60,7 @@ func TestEmptyArgumentsAreUsage(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t)
-		for _, args := range [][]string{{"approve", "", "--reason", "r"}, {"runs", "show", " "}, {"incident", "note", "i-1", "\t"}, {"keys", "revoke", ""}, {"corrections", ""}, {"custody", "show", ""}, {"lift", "c-1", "", "--reason", "r"}} {
+		for _, args := range [][]string{{"approvals", "approve", "", "--reason", "r"}, {"playbooks", "runs", "show", " "}, {"incidents", "note", "i-1", "\t"}, {"keys", "revoke", ""}, {"corrections", ""}, {"corrections", "custody", "show", ""}, {"lift", "c-1", "", "--reason", "r"}} {
 			f.run(t, args...).wantGolden(t, 2)
 		}
 		if len(f.seen) > 0 {
@@ -109,14 +109,14 @@ func TestUnknownCommandsAreUsage(t *testing.T) {
 func TestIncidentHelpAndModels(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		r := newFake(t).run(t, "incident", "time", "--help")
+		r := newFake(t).run(t, "incidents", "time", "--help")
 		for _, name := range incident.TimeNames {
 			if !strings.Contains(r.out, name) {
 				t.Errorf("the help lacks %s", name)
 			}
 		}
 		f := newFake(t).on("POST /incidents", 201, incident7).on("GET /models", 200, `{"models":[{"name":"sim-large"}]}`)
-		r = f.run(t, "incident", "open", "t", "--model", "sim-large,not-a-model")
+		r = f.run(t, "incidents", "create", "t", "--model", "sim-large,not-a-model")
 		if r.want(t, 0, `warning: No gateway serves..."not-a-model"`); strings.Contains(r.out, `"sim-large"`) {
 			t.Error(r.out)
 		}

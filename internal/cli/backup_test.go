@@ -54,14 +54,14 @@ func installed(t *testing.T) string {
 func TestBackupAndBack(t *testing.T) {
 	t.Parallel()
 	dir, file := installed(t), filepath.Join(t.TempDir(), "b.tar")
-	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {
+	if code, text := local(t, "backups", "create", file, "--data", dir); code != term.ExitDone {
 		t.Fatal(code, text)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	if code, text := local(t, "restore-backup", file, "--data", to); code != term.ExitFailed || !strings.Contains(text, "may bring back") || !strings.Contains(text, "--yes") {
+	if code, text := local(t, "backups", "restore", file, "--data", to); code != term.ExitFailed || !strings.Contains(text, "may bring back") || !strings.Contains(text, "--yes") {
 		t.Error("it does not ask about erasures:", code, text)
 	}
-	if code, text := local(t, "restore-backup", file, "--data", to, "--yes"); code != term.ExitDone {
+	if code, text := local(t, "backups", "restore", file, "--data", to, "--yes"); code != term.ExitDone {
 		t.Fatal(code, text)
 	}
 	for name, want := range map[string]string{"order.key": "secret", "lists/ab": "content", "gateway/gw-1/state.json": "{}"} {
@@ -80,7 +80,7 @@ func TestBackupAndBack(t *testing.T) {
 	if mark, err := os.ReadFile(filepath.Join(to, "restored")); err != nil || !strings.HasPrefix(string(mark), "restored on ") {
 		t.Errorf("the folder is not marked: %q %v", mark, err)
 	}
-	if code, _ := local(t, "backup"); code != term.ExitUsage {
+	if code, _ := local(t, "backups", "create"); code != term.ExitUsage {
 		t.Error("without a file:", code)
 	}
 }
@@ -89,7 +89,7 @@ func TestBackupAndBack(t *testing.T) {
 func TestDamagedBackupsRestoreNothing(t *testing.T) {
 	t.Parallel()
 	dir, file := installed(t), filepath.Join(t.TempDir(), "b.tar")
-	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {
+	if code, text := local(t, "backups", "create", file, "--data", dir); code != term.ExitDone {
 		t.Fatal(code, text)
 	}
 	whole, err := os.ReadFile(file)
@@ -112,7 +112,7 @@ func TestDamagedBackupsRestoreNothing(t *testing.T) {
 		if err := os.WriteFile(file, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, text := local(t, "restore-backup", file, "--data", to, "--yes"); code != term.ExitFailed {
+		if code, text := local(t, "backups", "restore", file, "--data", to, "--yes"); code != term.ExitFailed {
 			t.Errorf("%s: %d %s", name, code, text)
 		}
 		if left, _ := os.ReadDir(to); len(left) > 0 {
@@ -147,7 +147,7 @@ func TestBackupTargets(t *testing.T) {
 			continue // root may write anywhere
 		}
 		for _, replace := range []string{"--replace=false", "--replace"} {
-			code, text := local(t, "backup", x.file, replace, "--data", dir)
+			code, text := local(t, "backups", "create", x.file, replace, "--data", dir)
 			if code != x.code || !strings.Contains(text, x.says) || strings.Contains(text, "--replace") || strings.Contains(text, "user that") {
 				t.Errorf("%s %s: %d %s", x.file, replace, code, text)
 			}
@@ -163,7 +163,7 @@ func TestIncompleteFiles(t *testing.T) {
 	t.Parallel()
 	dir, folder := installed(t), t.TempDir()
 	file, export, order := filepath.Join(folder, "b.tar"), filepath.Join(folder, "record.jsonl"), filepath.Join(folder, "order.json")
-	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {
+	if code, text := local(t, "backups", "create", file, "--data", dir); code != term.ExitDone {
 		t.Fatal(code, text)
 	}
 	whole, err := os.ReadFile(file)
@@ -174,7 +174,7 @@ func TestIncompleteFiles(t *testing.T) {
 		if err := os.WriteFile(file, whole[:n], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		code, text := local(t, "restore-backup", file, "--data", filepath.Join(folder, "new"), "--yes")
+		code, text := local(t, "backups", "restore", file, "--data", filepath.Join(folder, "new"), "--yes")
 		if code != term.ExitFailed || !strings.Contains(text, file+" is incomplete") || !strings.Contains(text, "Copy the backup again") || strings.Contains(text, "EOF") {
 			t.Errorf("%d of %d bytes: %d %s", n, len(whole), code, text)
 		}
@@ -190,7 +190,7 @@ func TestIncompleteFiles(t *testing.T) {
 	}{
 		{export, []string{"ledger", "verify", "--export", export, "--public-key", filepath.Join(dir, "ledger.key.pub")}},
 		{order, []string{"emergency", "send", order}},
-		{order + ".proof", []string{"evidence", "verify", order, "--public-key", filepath.Join(dir, "ledger.key.pub")}},
+		{order + ".proof", []string{"incidents", "evidence", "verify", order, "--public-key", filepath.Join(dir, "ledger.key.pub")}},
 	} {
 		if code, text := local(t, x.args...); code == term.ExitDone || !strings.Contains(text, x.name+" is incomplete") || !strings.Contains(text, "again") {
 			t.Errorf("%v: %d %s", x.args, code, text)

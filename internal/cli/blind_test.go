@@ -80,7 +80,7 @@ func TestAlerts_AnUntestedEndpointSaysSo(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /alerts", 200, `{"alerts":[{"name":"pager","state":"ready","untested":true}]}`)
-		f.run(t, "config", "alerts", "list").want(t, 0, "never accepted an alert")
+		f.run(t, "alerts", "list").want(t, 0, "never accepted an alert")
 	})
 }
 

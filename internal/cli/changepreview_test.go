@@ -21,9 +21,9 @@ func TestAChangeIsPreviewed(t *testing.T) {
 		}{
 			{"lift c-1", `{"id":"c-1","state":"active",` + now + `,"command":{"outcome":"waits","approvals":2,"approvers":["approver"],"can_answer":["bea","cem"],"until":"2026-11-20T14:00:00Z"}}`,
 				[]string{`"do":"lift"`}, []string{"Served again           43", "approval from 2...approver, due in 2h", "bea or cem"}},
-			{"extend c-1 --for 3h", `{"id":"c-1","state":"active",` + now + `,"next":{"share":0.5,"expires_at":"2026-11-20T15:00:00Z"},"command":{"outcome":"applied"}}`,
-				[]string{`"do":"extend"`, `"for":"3h"`}, []string{"currently ends in 60m (", "would end in 3h (", "next: andon extend c-1 --for 3h\n"}},
-			{"share c-1 0.9", `{"id":"c-1","state":"active",` + now + `,"next":{"share":0.9,"expires_at":"2026-11-20T13:00:00Z","reach":` + reachOf + `"requests":90,"users":6,"live_streams":1,"by_org":[{"name":"acme","requests":80,"of":100,"share":0.8},{"name":"globex","requests":10,"of":20,"share":0.5}]}},"command":{"outcome":"refused","problem":{"detail":"it is sealed","hint":"ask ann"}}}`,
+			{"corrections extend c-1 --for 3h", `{"id":"c-1","state":"active",` + now + `,"next":{"share":0.5,"expires_at":"2026-11-20T15:00:00Z"},"command":{"outcome":"applied"}}`,
+				[]string{`"do":"extend"`, `"for":"3h"`}, []string{"currently ends in 60m (", "would end in 3h (", "next: andon corrections extend c-1 --for 3h\n"}},
+			{"corrections share c-1 0.9", `{"id":"c-1","state":"active",` + now + `,"next":{"share":0.9,"expires_at":"2026-11-20T13:00:00Z","reach":` + reachOf + `"requests":90,"users":6,"live_streams":1,"by_org":[{"name":"acme","requests":80,"of":100,"share":0.8},{"name":"globex","requests":10,"of":20,"share":0.5}]}},"command":{"outcome":"refused","problem":{"detail":"it is sealed","hint":"ask ann"}}}`,
 				[]string{`"do":"share"`, `"share":0.9`}, []string{"Newly affected", "40  50 now, 90 after", "globex", "would refuse...it is sealed\nhint: ask ann"}},
 		} {
 			f := newFake(t).on("POST /corrections/c-1/preview", 200, x.answer).on("GET /corrections/c-1", 200, one).on("GET /corrections", 200, `{"corrections":[`+one+`]}`)

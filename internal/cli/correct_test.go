@@ -29,8 +29,8 @@ func TestVerbsSendWhatTheySay(t *testing.T) {
 		{[]string{"stop", "a", "b", "--level", "2", "--drain", "5m", "--fallback", "none"},
 			m{"kind": "stop", "params": m{"level": "L2", "drain": "5m"}, "scope": m{"models": l{"a", "b"}}, "fallback": "none"}},
 		{[]string{"stop", "--all", "--level", "L4"}, m{"kind": "stop", "params": m{"level": "L4"}, "scope": m{"all": true}}},
-		{[]string{"block", "org=acme,acme-eu", "--model", "x", "--except", "user=u1", "--except-key", "k-1"},
-			m{"kind": "access", "params": m{"mode": "block"}, "scope": m{"orgs": l{"acme", "acme-eu"}, "models": l{"x"}}, "except": m{"keys": l{"k-1"}, "or": l{m{"users": l{"u1"}}}}}},
+		{[]string{"block", "org=acme,acme-eu", "--model", "x", "--except", "user=u1", "--except", "key=k-1"},
+			m{"kind": "access", "params": m{"mode": "block"}, "scope": m{"orgs": l{"acme", "acme-eu"}, "models": l{"x"}}, "except": m{"users": l{"u1"}, "or": l{m{"keys": l{"k-1"}}}}}},
 		// Several exceptions are combined with OR, the conditions of one with AND.
 		{[]string{"stop", "x", "--except", "org=hospital", "--except", "tier=gold", "--except", "org=clinic", "--yes"},
 			m{"kind": "stop", "params": m{"level": "L3"}, "scope": m{"models": l{"x"}}, "except": m{"orgs": l{"hospital", "clinic"}, "or": l{m{"tiers": l{"gold"}}}}}},
@@ -80,7 +80,7 @@ func TestVerbsSendWhatTheySay(t *testing.T) {
 		{[]string{"prohibit", "medical", "--acknowledge-by", "72h", "--all"},
 			m{"kind": "use", "params": m{"use_case": "medical", "action": "acknowledge"}, "acknowledge_in": "3d", "scope": m{"all": true}}},
 		{[]string{"pin", "sim-large", "v1"}, m{"kind": "capability", "params": m{"pin": "v1"}, "scope": m{"models": l{"sim-large"}}}},
-		{[]string{"stop", "x", "--for", "2h", "--review-in", "30m", "--start", "10m", "--share", "0.1", "--shadow", "--incident", "i-1", "--public-reason", "p"},
+		{[]string{"stop", "x", "--for", "2h", "--remind-in", "30m", "--start", "10m", "--share", "0.1", "--shadow", "--incident", "i-1", "--public-reason", "p"},
 			m{"kind": "stop", "params": m{"level": "L3"}, "scope": m{"models": l{"x"}}, "start_in": "10m", "for": "2h",
 				"review_in": "30m", "share": .1, "mode": "shadow", "incident": "i-1", "public_reason": "p"}},
 	} {
@@ -145,9 +145,8 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stop", "x", "--reason", "r", "--nope"}, "Unknown flag: --nope\ntry: andon stop --help"},
 		{[]string{"limit", "--all", "--tokens", "9/1m", "--reason", "r"}, "Unknown flag: --tokens\ntry: --input-tokens, or --output-tokens, or --total-tokens"},
 		{[]string{"stop", "x", "--reson", "r"}, "try: --reason"},
-		{[]string{"extend", "c-1", "--review", "8h"}, "try: --preview, or --remind-in\n"},
 		{[]string{"lift", "--reason", "r"}, "ID of the correction"},
-		{[]string{"extend", "c-1", "--reason", "r"}, "--for 2h"},
+		{[]string{"corrections", "extend", "c-1", "--reason", "r"}, "--for 2h"},
 		{[]string{"stop", "x", "--reason", "r", "--start", "yesterday"}, "is in the past"},
 		{[]string{"stop", "x", "--reason", "r", "--for", "0s"}, "must be a duration above zero"},
 		{[]string{"stop", "x", "--reason", "r", "--share", "0"}, "--share 0 is out of range"},
@@ -157,7 +156,6 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stpo", "x", "--reason", "r"}, "try: andon stop"},
 		{[]string{"-o", "text", "stpo", "--reason", "r"}, `Unknown command "stpo"`},
 		{[]string{"keys", "revok"}, "try: andon keys revoke"},
-		{[]string{"points", "remov"}, "try: andon gateways delete"},
 		{[]string{"explain"}, "request ID...user=NAME"},
 		{[]string{"status", "-o", "xml"}, "-o text or -o json"},
 		{[]string{"keys", "create"}, "--org acme"},
@@ -312,17 +310,17 @@ func TestLiftAndExtend(t *testing.T) {
 		if got := f.sent("POST /corrections/c-1/lift")[0].body["reason"]; got != "patched" {
 			t.Errorf("reason sent: %v", got)
 		}
-		f.run(t, "extend", "c-1", "--for", "4h", "--reason", "r").want(t, 0)
+		f.run(t, "corrections", "extend", "c-1", "--for", "4h", "--reason", "r").want(t, 0)
 		if got := f.sent("POST /corrections/c-1/extend")[0].body["for"]; got != "4h" {
 			t.Errorf("expiry sent: %v", got)
 		}
 		f.run(t, "lift", "c-9", "--reason", "r").wantGolden(t, 1)
 		f.on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-		f.run(t, "share", "c-1", "0.6", "--reason", "r").wantGolden(t, 0)
+		f.run(t, "corrections", "share", "c-1", "0.6", "--reason", "r").wantGolden(t, 0)
 		if got := f.sent("POST /corrections/c-1/share")[0].body["share"]; got != 0.6 {
 			t.Errorf("share sent: %v", got)
 		}
-		f.run(t, "share", "c-1", "60", "--reason", "r").wantGolden(t, 2, "andon lift c-1")
+		f.run(t, "corrections", "share", "c-1", "60", "--reason", "r").wantGolden(t, 2, "andon lift c-1")
 		// It is not an error if the correction has already ended.
 		f.on("POST /corrections/c-5/lift", 409, `{"code":"not_in_force","status":409,"title":"t","detail":"c-5 was lifted at noon"}`).on("GET /corrections/c-5", 200, `{"id":"c-5","state":"lifted"}`)
 		f.run(t, "lift", "c-5", "c-1", "--reason", "r").wantGolden(t, 0)

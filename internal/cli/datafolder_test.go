@@ -39,11 +39,11 @@ func TestEveryCommandFindsTheSameDataFolder(t *testing.T) {
 		all := func(from, env string, flags ...string) {
 			with := func(args ...string) result { return run(env, append(args, flags...)...) }
 			with("ledger", "verify").want(t, 0, "signed by "+name)
-			with("backup", from+".tar").want(t, 0, "from "+meant)
+			with("backups", "create", from+".tar").want(t, 0, "from "+meant)
 			with("ledger", "export", "-f", from+".jsonl").want(t, 0)
 			run("", "ledger", "verify", "--export", from+".jsonl", "--public-key", filepath.Join(meant, "ledger.key.pub")).want(t, 0, "sound")
 			if from != "data" { // what asks the control plane has no --data
-				with("points").want(t, 0, "gw-1")
+				with("gateways").want(t, 0, "gw-1")
 			}
 		}
 		all("data", "", "--data", meant)
@@ -95,7 +95,7 @@ func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(data, "running.json"), []byte(`{"control":"http://127.0.0.1:1"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, spelling := range []string{"drill restore", "plan drills restore"} {
+	for _, spelling := range []string{"plan drills restore", "plan drills restore"} {
 		args := append(strings.Fields(spelling), "b.tar", "--data", data)
 		c := &term.Command{Env: term.Env{Args: args, Lookup: func(string) (string, bool) { return "", false }}}
 		root(c)

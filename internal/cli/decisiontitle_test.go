@@ -17,8 +17,8 @@ func TestAnOptionIsChosenByItsTitle(t *testing.T) {
 		}
 		title := d.Options[1].Title
 		f := newFake(t).on("GET /decisions/d-1", 200, openD1).on("POST /decisions/d-1/decide", 200, openD1)
-		f.run(t, "decide", "do", "d-1", "no such option", "--reason", "r").want(t, 2, title)
-		f.run(t, "decide", "do", "d-1", title, "--reason", "r").want(t, 0)
+		f.run(t, "incidents", "decisions", "do", "d-1", "no such option", "--reason", "r").want(t, 2, title)
+		f.run(t, "incidents", "decisions", "do", "d-1", title, "--reason", "r").want(t, 0)
 		if sent := f.sent("POST /decisions/d-1/decide"); len(sent) != 1 || sent[0].body["option"] != 2.0 {
 			t.Errorf("sent %v", sent)
 		}

@@ -44,7 +44,7 @@ func TestFilesAreReadAsEditorsSaveThem(t *testing.T) {
 			if len(sent) != 2 || sent[0].body[tc.field] == nil || !reflect.DeepEqual(sent[0].body, sent[1].body) {
 				t.Errorf("%s: want the same request twice, got %v\n%s%s", tc.command, sent, plain.err, marked.err)
 			}
-			if r := run("{\"a\":\"caf\xe9\"}"); r.code == 0 || !strings.Contains(r.err, "Windows-1252") {
+			if r := run("{\"a\":\"caf\xe9\"}"); r.code == 0 || !strings.Contains(r.err, "not in UTF-8") {
 				t.Errorf("%s in Windows-1252: exit code %d: %s", tc.command, r.code, r.err)
 			}
 		}

@@ -18,13 +18,13 @@ func TestExitCode_NotEnforcedEverywhere(t *testing.T) {
 		correction = `{"id":"c-1","state":"active",` + effect + `}`
 	)
 	commands := []struct{ line, request, response string }{
-		{"playbook stop-gap leak --reason r", "POST /playbooks/leak/stop-gap", run},
-		{"playbook run leak --reason r", "POST /runs", run},
-		{"runs confirm r-1 block", "POST /runs/r-1/confirm", run},
-		{"runs decide r-1 widen yes --reason r", "POST /runs/r-1/decide", run},
-		{"approve a-1", "POST /approvals/a-1/approve", `{"id":"a-1","state":"carried","revision":2,` + effect + `}`},
-		{"custody open sim-large --reason r --legal-basis l", "POST /custody", aCase},
-		{"custody unseal case-1 --reason r", "POST /custody/case-1/unseal", aCase},
+		{"playbooks contain leak --reason r", "POST /playbooks/leak/stop-gap", run},
+		{"playbooks run leak --reason r", "POST /runs", run},
+		{"playbooks runs confirm r-1 block", "POST /runs/r-1/confirm", run},
+		{"playbooks runs decide r-1 widen yes --reason r", "POST /runs/r-1/decide", run},
+		{"approvals approve a-1", "POST /approvals/a-1/approve", `{"id":"a-1","state":"carried","revision":2,` + effect + `}`},
+		{"corrections custody create sim-large --reason r --legal-basis l", "POST /custody", aCase},
+		{"corrections custody unseal case-1 --reason r", "POST /custody/case-1/unseal", aCase},
 	}
 	for _, c := range commands {
 		for state, exit := range map[string]int{"synced": 0, "stale": 4} {

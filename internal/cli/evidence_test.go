@@ -59,15 +59,15 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 		dir, proof := sealedIn(t, content)
 		out := filepath.Join(t.TempDir(), "e-1.json")
 		f := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, content)
-		f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 0, "andon incidents evidence verify")
+		f.run(t, "incidents", "evidence", "get", "e-1", "-f", out).want(t, 0, "andon incidents evidence verify")
 		for _, name := range []string{out, out + ".proof"} {
 			if fi, err := os.Stat(name); err != nil || fi.Mode().Perm() != 0o600 {
 				t.Errorf("%s: %v %v", name, fi, err)
 			}
 		}
-		f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 2, "already exists")
+		f.run(t, "incidents", "evidence", "get", "e-1", "-f", out).want(t, 2, "already exists")
 		verify := func(args ...string) result {
-			return runWith(t, term.Env{Args: append([]string{"evidence", "verify", "--data", dir}, args...)})
+			return runWith(t, term.Env{Args: append([]string{"incidents", "evidence", "verify", "--data", dir}, args...)})
 		}
 		verify(out).want(t, 0, "sound:", "entry 0 of the audit log signed by andon.test")
 		verify(out, "-o", "json").want(t, 0, `"sound":true`)
@@ -87,12 +87,12 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 		verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "does not show that entry 0 is in")
 		verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "proof file is damaged")
 		elsewhere, _ := sealedIn(t, content)
-		runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
+		runWith(t, term.Env{Args: []string{"incidents", "evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
 
 		// The document from the server is checked against its entry before it is saved.
 		lying := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, other)
 		at := filepath.Join(t.TempDir(), "x.json")
-		lying.run(t, "evidence", "get", "e-1", "-f", at).want(t, 1, "was not saved")
+		lying.run(t, "incidents", "evidence", "get", "e-1", "-f", at).want(t, 1, "was not saved")
 		if _, err := os.Stat(at); err == nil {
 			t.Error("it was saved")
 		}
@@ -104,8 +104,8 @@ func TestEvidencePrint(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		const one = `{"id":"e-1","state":"sealed","incident":"i-1","models":["m"],"corrections":["c-1"],"before_revision":4,"reason":"before c-1","by":"op-1","at":"2030-01-01T00:00:00Z","sha256":"ab","size":9,"points_asked":2,"points_answered":1,"missing":[{"point":"gw-2","what":"everything","why":"it did not answer"}],"entry":7,"stored":"lost"}`
 		f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
-		f.run(t, "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
-		f.run(t, "evidence", "ls").want(t, 0, "LOST", "1/2")
-		f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon incidents evidence get e-1")
+		f.run(t, "incidents", "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
+		f.run(t, "incidents", "evidence", "list").want(t, 0, "LOST", "1/2")
+		f.run(t, "incidents", "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon incidents evidence get e-1")
 	})
 }

@@ -13,10 +13,10 @@ func TestRequestsExport_KeepsAnExistingFile(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		name := filepath.Join(t.TempDir(), "requests.jsonl")
-		newFake(t).run(t, "requests", "--export", name).want(t, 1) // A failed request leaves no file that blocks the next try.
+		newFake(t).run(t, "requests", "export", name).want(t, 1) // A failed request leaves no file that blocks the next try.
 		f := newFake(t).on("GET /requests", 200, "{\"id\":\"r-1\"}\n").on("GET /requests", 200, "")
-		f.run(t, "requests", "--export", name).want(t, 0, "Exported 1 request")
-		f.run(t, "requests", "--export", name).want(t, 1, "does not overwrite files")
+		f.run(t, "requests", "export", name).want(t, 0, "Exported 1 request")
+		f.run(t, "requests", "export", name).want(t, 1, "does not overwrite files")
 		if data, err := os.ReadFile(name); err != nil || !strings.Contains(string(data), "r-1") || len(f.sent("GET /requests")) != 1 {
 			t.Errorf("the file was changed, or the refused export reached the server: %q, %v", data, err)
 		}

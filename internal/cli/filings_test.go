@@ -47,6 +47,6 @@ func TestPromptFilter_AcceptsCommonTextAndStatesItsLimit(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("POST /corrections/preview", 200, `{"prompt":{"matches":{"requests":3,"users":1}}}`)
-		f.run(t, "filter", "--like", "r-1", "--all", "--common-text", "--preview").want(t, 0, "System prompts are not checked.")
+		f.run(t, "filter", "--like", "r-1", "--all", "--common", "--preview").want(t, 0, "System prompts are not checked.")
 	})
 }

@@ -93,7 +93,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 			}
 		}
 		f.run(t, "incidents", "create", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
-		f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
+		f.run(t, "serve", "gateway", "list").want(t, 2, "try: andon gateways\n")
 		f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
 	})
 }
@@ -118,17 +118,19 @@ func TestAConfigurationAloneMeansServe(t *testing.T) {
 func TestEveryNounLists(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
+		for _, list := range visibleCommands(root(&term.Command{})) {
+			if list.Name() != "list" || list.Use != "list" {
+				continue
+			}
+			noun := strings.Fields(list.Parent().CommandPath())[1:]
+			if got := runWith(t, term.Env{Args: noun}); strings.Contains(got.err, "Unknown command") || strings.Contains(got.out, "Usage:") {
+				t.Errorf("%s does not list anything: %d %s", list.Parent().CommandPath(), got.code, got.err)
+			}
+		}
 		r := newReal(t)
 		r.stop()
 		r.full = true
 		r.start()
-		for noun := range strings.FieldsSeq(`acknowledgements alerts approvals apps authority cases corrections custody decide dependants evidence gateways
-		holds incident join-token keys kinds links list models on-call operators plan playbook points pulls retention runs sessions signal signing-keys
-		tokens triggers use-cases works`) {
-			if got := r.as("ann", noun, "ls"); got.code != 0 {
-				t.Errorf("andon %s ls: %d %s", noun, got.code, got.err)
-			}
-		}
 		r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
 		r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
 		got := r.as("ann", "corrections", "links")
@@ -142,7 +144,7 @@ func TestLoginByName(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t)
-		runWith(t, term.Env{Args: []string{"login", "anna", "--server", f.URL}, Stdin: strings.NewReader("secret\n")})
+		runWith(t, term.Env{Args: []string{"auth", "login", "anna", "--server", f.URL}, Stdin: strings.NewReader("secret\n")})
 		if sent := f.sent("POST /session"); len(sent) != 1 || sent[0].body["name"] != "anna" {
 			t.Errorf("sent %v", sent)
 		}
@@ -160,12 +162,12 @@ func TestEveryListTakesAnID(t *testing.T) {
 			on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).
 			on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
 		for line, want := range map[string]string{
-			"keys k-2": "globex", "keys 2": "globex", "keys show K-2": "globex", "keys ls": "acme",
-			"models ls": "sim-small", "models sim-large": "Fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
-			"points ls": "gw-1", "points gw-1": "gw-1", "corrections ls": "", "corrections show 1": "c-1", "corrections c-1": "c-1", "incident i-1": "i-",
+			"keys k-2": "globex", "keys 2": "globex", "keys show K-2": "globex", "keys list": "acme",
+			"models list": "sim-small", "models sim-large": "Fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
+			"gateways list": "gw-1", "gateways gw-1": "gw-1", "corrections list": "", "corrections show 1": "c-1", "corrections c-1": "c-1", "incidents i-1": "i-",
 		} {
 			r := f.run(t, strings.Fields(line)...)
-			if r.want(t, 0, want); strings.HasPrefix(line, "keys") && line != "keys ls" && strings.Contains(r.out, "acme") {
+			if r.want(t, 0, want); strings.HasPrefix(line, "keys") && line != "keys list" && strings.Contains(r.out, "acme") {
 				t.Errorf("%s shows another key: %s", line, r.out)
 			}
 		}

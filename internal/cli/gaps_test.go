@@ -74,7 +74,7 @@ func TestGaps_EveryChangeExitsWith4(t *testing.T) {
 			on("POST /approvals/a-1/approve", 200, approval).on("GET /approvals/a-1", 200, approval).
 			on("POST /restorations/rs-1/abort", 200, restoration).on("GET /restorations/rs-1", 200, restoration).
 			on("POST /runs", 200, `{"id":"r-1","state":"running","corrections":[{"id":"c-3","state":"active","status":{"phase":"enforced"}}]}`)
-		for _, line := range []string{"stop gpt-x", "corrections revert --before c-1", "approve a-1", "restorations abort rs-1", "playbook run leak"} {
+		for _, line := range []string{"stop gpt-x", "corrections revert --before c-1", "approvals approve a-1", "restorations abort rs-1", "playbooks run leak"} {
 			for _, wait := range []string{"0", "10m"} {
 				args := strings.Fields(line + " --reason r --wait " + wait)
 				bubble.Case(t, line+" "+wait, func(t *testing.T) {

@@ -89,7 +89,7 @@ func (f *fake) serve(w http.ResponseWriter, r *http.Request) {
 	if line == "POST /corrections" && as[0].status == http.StatusCreated {
 		body = echoCorrection(body, req.body)
 	}
-	io.WriteString(w, body)
+	io.WriteString(w, addStatuses(body))
 }
 
 // echoCorrection adds the requested correction to a response that omits it, because a real control plane returns it.

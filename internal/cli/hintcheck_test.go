@@ -211,7 +211,7 @@ func (r *real) play(script string) {
 // enroll adds an operator who has its own token and a password.
 func (r *real) enroll(name, role string) {
 	r.t.Helper()
-	r.tokens[name] = tokenIn(r.typeAs("ann", "operators", "add", name, "--role", role).out)
-	r.tokens[name] = tokenIn(r.typeAs(name, "operators", "enrol").out)
+	r.tokens[name] = tokenIn(r.typeAs("ann", "operators", "create", name, "--role", role).out)
+	r.tokens[name] = tokenIn(r.typeAs(name, "operators", "enroll").out)
 	r.typeAs(name, "operators", "passwd")
 }

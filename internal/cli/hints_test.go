@@ -91,7 +91,7 @@ func TestSlipsOfNewUsersGetAFittingHint(t *testing.T) {
 		if r := f.run(t, "block", "acme", "--reason", "r"); strings.Contains(r.err, "in quotes") {
 			t.Error(r.err)
 		}
-		if r := f.run(t, "propose", "--help"); strings.Contains(r.out, "--except") {
+		if r := f.run(t, "corrections", "suggest", "--help"); strings.Contains(r.out, "--except") {
 			t.Error(r.out)
 		}
 	})

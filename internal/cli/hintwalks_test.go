@@ -107,7 +107,7 @@ func TestRestore_ReturnsAListOfPseudonymsByName(t *testing.T) {
 			if err := os.WriteFile(file, []byte(entries), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			r.person("ann", nil, "list", "load", name, file, "--dimension", "users").want(t, 0)
+			r.person("ann", nil, "callers", "lists", "load", name, file, "--dimension", "users").want(t, 0)
 		}
 		r.person("ann", nil, "block", "--list", "masked", "--reason", "r").want(t, 0)
 		r.person("ann", nil, "block", "--list", "clear", "--reason", "r").want(t, 0)

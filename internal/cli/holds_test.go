@@ -14,7 +14,7 @@ func TestHoldsMarkTheMatch(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","excerpt":"one\ntwo zebra\nthree","match_from":8,"match_to":13},
 		{"id":"h-2","correction":"c-4","excerpt":"short","match_from":2,"match_to":99}]}`)
-		f.run(t, "holds").wantGolden(t, 0, "| one\n", "| three\n", `c-3 matched "zebra"`, "| short\n")
+		f.run(t, "approvals", "held").wantGolden(t, 0, "| one\n", "| three\n", `c-3 matched "zebra"`, "| short\n")
 	})
 }
 

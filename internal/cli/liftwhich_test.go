@@ -64,7 +64,7 @@ func TestAValueWithoutItsNameGetsTheLikeliestCondition(t *testing.T) {
 			on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`)
 		f.run(t, "block", "k-4", "--reason", "r").wantGolden(t, 2)
 		f.run(t, "block", "key", "k-4", "--reason", "r").wantGolden(t, 2)
-		f.run(t, "except", "c-3", "key", "k-4", "--reason", "r").wantGolden(t, 2)
+		f.run(t, "corrections", "except", "c-3", "key", "k-4", "--reason", "r").wantGolden(t, 2)
 		f.run(t, "lift", "sim-large", "--reason", "r").wantGolden(t, 1)
 	})
 }
@@ -83,7 +83,7 @@ func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /appeals", 200, `{"appeals":[{"id":"ap-1","status":"overturned","corrections":["c-1"],"remedies":[{"do":"lift"}]}]}`)
-		f.run(t, "appeals", "ls").wantGolden(t, 0)
+		f.run(t, "callers", "appeals", "list").wantGolden(t, 0)
 	})
 }
 

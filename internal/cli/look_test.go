@@ -32,28 +32,12 @@ func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 		}
 		f.run(t, "status", "-o", "json").want(t, 0, `"points":[{`, `"revision":7`)
 		f.run(t, "corrections", "--all").wantGolden(t, 0, "c-0", "c-1")
-		f.run(t, "points").want(t, 0, "gw-1")
+		f.run(t, "gateways").want(t, 0, "gw-1")
 		f.on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
 		f.run(t, "corrections", "c-1").wantGolden(t, 0)
 		g := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-2","name":"ann"}]}`).on("GET /corrections/c-1", 200, `{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-2",
 		"history":[{"at":"2026-11-20T11:00:00Z","by":"op-2","action":"created","reason":"r"}],"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay"}}`)
 		g.run(t, "corrections", "c-1").wantGolden(t, 0)
-	})
-}
-
-// A control plane of an earlier release has no overview: status shows what it can, and what to update.
-func TestStatusOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		f := newFake(t).on("GET /overview", 404, `{"code":"unknown_route","status":404,"detail":"there is nothing at this path"}`).
-			on("GET /points", 200, points).on("GET /corrections", 200, corrections).on("GET /approvals", 200, `{"approvals":[]}`)
-		r := f.run(t, "status")
-		r.wantGolden(t, 0)
-		if strings.Contains(r.out, "c-0") {
-			t.Error("a lifted correction is shown as in force")
-		}
-		f.run(t, "status", "-o", "json").want(t, 0, `"revision":7`, `"waiting":[]`, `"on_call":[]`, `"unread":["the items that need attention`)
-		newFake(t).run(t, "status").wantGolden(t, 1)
 	})
 }
 
@@ -122,7 +106,7 @@ func TestExplain(t *testing.T) {
 
 func TestKindsListsTheWholeCatalogue(t *testing.T) {
 	t.Parallel()
-	env := term.Env{Args: []string{"kinds"}}
+	env := term.Env{Args: []string{"corrections", "kinds"}}
 	runWith(t, env).wantGolden(t, 0, "prohibit  ", "limit  ", "block | allow_only", "streaming", "output_tokens", "L4", "never")
 	env.Args = append(env.Args, "-o", "json")
 	runWith(t, env).want(t, 0, `"kind":"rate"`, `"on_exceed"`, `"$schema":"https://json-schema.org/draft/2020-12/schema"`, `"wires":["openai","gemini"]`)
@@ -143,7 +127,7 @@ func TestKeys(t *testing.T) {
 		f.run(t, "keys", "create", "--org", "acme", "--attribute", "a=b", "--for", "1d").wantGolden(t, 0)
 		f.run(t, "keys", "create", "--org", "acme", "--use-case", "legal/advise", "--use-case", "medical").wantGolden(t, 0)
 		f.on("GET /points", 200, points("sent")).on("GET /points", 200, points("synced")).on("PUT /apps/reader", 200, `{"name":"reader","use_cases":["medical","meddical"],"keys":1}`)
-		r := f.run(t, "apps", "register", "reader", "--use-case", "medical,meddical", "--reason", "r")
+		r := f.run(t, "callers", "apps", "create", "reader", "--use-case", "medical,meddical", "--reason", "r")
 		if r.wantGolden(t, 0, "applies to 1 API key."); strings.Contains(r.out, `"medical"`) {
 			t.Error(r.out)
 		}
@@ -151,12 +135,12 @@ func TestKeys(t *testing.T) {
 			t.Errorf("gateways were asked %d times whether they know the application", got)
 		}
 		f.on("DELETE /apps/reader", 204, "").on("POST /corrections/c-5/acknowledge", 201, `{"id":"ack-1","correction":"c-5","org":"acme","entry":9}`)
-		f.run(t, "apps", "remove", "reader", "--reason", "r").wantGolden(t, 0)
-		f.run(t, "acknowledge", "c-5", "--org", "acme", "--reason", "letter").wantGolden(t, 0)
+		f.run(t, "callers", "apps", "delete", "reader", "--reason", "r").wantGolden(t, 0)
+		f.run(t, "corrections", "acknowledgements", "create", "c-5", "--org", "acme", "--reason", "letter").wantGolden(t, 0)
 		late := newFake(t).on("GET /points", 200, points("sent")).on("DELETE /apps/reader", 204, "").on("PUT /apps/reader", 200, `{"name":"reader","use_cases":["medical"]}`)
-		late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "20ms").wantGolden(t, 4)
-		late.run(t, "apps", "register", "reader", "--use-case", "medical", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
-		late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "0").wantGolden(t, 0)
+		late.run(t, "callers", "apps", "delete", "reader", "--reason", "r", "--wait", "20ms").wantGolden(t, 4)
+		late.run(t, "callers", "apps", "create", "reader", "--use-case", "medical", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
+		late.run(t, "callers", "apps", "delete", "reader", "--reason", "r", "--wait", "0").wantGolden(t, 0)
 		if got := f.sent("POST /keys")[0].body["for"]; got != "1d" {
 			t.Errorf("expiry sent: %v", got)
 		}
@@ -180,7 +164,7 @@ func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
 			on("GET /events", 200, "id: 2\nevent: point\ndata: {\"name\":\"gw-1\",\"revision\":7,\ndata: \"state\":\"stale\"}\n\n").
 			on("GET /events", 200, "id: 3\nevent: correction.created\ndata: {\"seq\":3,\"at\":\"2026-11-20T12:00:00Z\",\"type\":\"correction.created\",\"actor\":\"op-1\",\"text\":\"c-2 in force: stop L3 of everything: leak\",\"body\":{}}\n\n").
 			on("GET /events", 403, `{"detail":"token was taken back","status":403}`)
-		r := f.run(t, "watch")
+		r := f.run(t, "status", "--watch")
 		r.wantGolden(t, 3, "correction.created\n")
 		seen := f.sent("GET /events")
 		if len(seen) != 4 || seen[1].header.Get("Last-Event-Id") != "1" || seen[2].header.Get("Last-Event-Id") != "2" {
@@ -198,7 +182,7 @@ func TestStatusWatch_MatchesWatch(t *testing.T) {
 				on("GET /events", 403, `{"detail":"The token was revoked.","status":403}`).run(t, args...)
 		}
 		for _, format := range []string{"text", "json"} {
-			got, want := run("status", "--watch", "-o", format), run("watch", "-o", format)
+			got, want := run("status", "--watch", "-o", format), run("status", "--watch", "-o", format)
 			got.want(t, 3, "gw-1...stale", "The token was revoked.")
 			if got.out != want.out {
 				t.Errorf("status --watch printed %q, but watch printed %q", got.out, want.out)
@@ -223,7 +207,7 @@ func TestFindsTheControlPlane(t *testing.T) {
 			}
 		}
 		run := func(e func(string) (string, bool), args ...string) result {
-			return runWith(t, term.Env{Args: append([]string{"points"}, args...), Lookup: e})
+			return runWith(t, term.Env{Args: append([]string{"gateways"}, args...), Lookup: e})
 		}
 		run(env()).wantGolden(t, 2, "ANDON_SERVER")
 		run(env("ANDON_SERVER", f.URL)).wantGolden(t, 2)
@@ -282,7 +266,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		other := newFake(t).on("GET /points", 200, points)
 		f := newFake(t)
 		f.on("GET /points", 302, `{"detail":"moved","status":302}`)
-		f.run(t, "points").want(t, 1, "moved")
+		f.run(t, "gateways").want(t, 1, "moved")
 		if len(other.seen) != 0 {
 			t.Error("the token went elsewhere")
 		}

@@ -68,7 +68,7 @@ func pages(cmd *cobra.Command, heading string, write func(name string, content [
 		return err
 	}
 	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() || sub.Hidden { // Old spellings keep their pages.
+		if sub.IsAvailableCommand() {
 			if err := pages(sub, heading, write); err != nil {
 				return err
 			}

@@ -13,7 +13,7 @@ import (
 func TestManualCoversEveryCommand(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	runWith(t, term.Env{Args: []string{"manual", dir}}).want(t, 0)
+	runWith(t, term.Env{Args: []string{"config", "manual", dir}}).want(t, 0)
 	page, err := os.ReadFile(filepath.Join(dir, "man/man1/andon-serve.1"))
 	if err != nil {
 		t.Fatal(err)

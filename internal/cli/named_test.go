@@ -25,8 +25,8 @@ func TestNamesWorkWhereIDsDo(t *testing.T) {
 		f.run(t, "keys", "revoke", "globex").wantGolden(t, 2, `"globex" matches several records: k-2 (user eve, org globex), k-3 (org globex)`)
 		f.run(t, "keys", "revoke", "globx").wantGolden(t, 2)
 		f.run(t, "keys", "eve").want(t, 0, "k-2")
-		f.run(t, "tokens", "revoke", "pager").wantGolden(t, 0)
-		f.run(t, "join-token", "revoke", "gw-2").wantGolden(t, 2)
+		f.run(t, "auth", "tokens", "revoke", "pager").wantGolden(t, 0)
+		f.run(t, "gateways", "join-tokens", "revoke", "gw-2").wantGolden(t, 2)
 		if n := len(f.sent("DELETE /keys/k-2")) + len(f.sent("DELETE /keys/k-3")) + len(f.sent("DELETE /join-tokens/jt-1")); n > 0 {
 			t.Errorf("%d things were revoked whose name fits others, too", n)
 		}
@@ -43,10 +43,10 @@ func TestUnknownPeopleAreRefused(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"anna"},{"id":"op-2","name":"bea"}]}`).
 			on("GET /log", 200, `{"entries":[]}`).on("GET /cases", 200, `{"cases":[]}`).on("GET /tokens", 200, `{"tokens":[]}`).on("GET /sessions", 200, `{"sessions":[]}`)
-		for line, want := range map[string]string{"log --by ana": "try: --by anna", "cases ls --owner nobody-at-all": "andon operators list", "tokens ls --operator bee": "--operator bea", "sessions ls --operator x": "andon operators list"} {
+		for line, want := range map[string]string{"ledger log --by ana": "try: --by anna", "cases list --owner nobody-at-all": "andon operators list", "auth tokens list --operator bee": "--operator bea", "auth sessions list --operator x": "andon operators list"} {
 			f.run(t, strings.Fields(line)...).want(t, 2, "there is no such operator", want)
 		}
-		for _, line := range []string{"log --by Anna", "log --by op-2", "log --by control", "cases ls --owner anna", "tokens ls --operator all"} {
+		for _, line := range []string{"ledger log --by Anna", "ledger log --by op-2", "ledger log --by control", "cases list --owner anna", "auth tokens list --operator all"} {
 			f.run(t, strings.Fields(line)...).want(t, 0)
 		}
 	})
@@ -69,7 +69,7 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 		f.run(t, "k-1", "-o", "json").want(t, 0, `"concern":{"id":"k-1"`, `"key":{"id":"k-1"`, `"task":[{`)
 		f.run(t, "k-2").want(t, 0, "Key k-2\n", "globex")
 		f.run(t, "c-1").want(t, 0, "c-1  All models stopped\n", "Action         stop\n")
-		f.run(t, "k-9").wantGolden(t, 1)
+		newFake(t).on("GET /keys", 200, `{"keys":[]}`).on("GET /tasks", 200, `{"tasks":[]}`).run(t, "k-9").wantGolden(t, 1)
 		f.run(t, "show", "something").want(t, 2, `"something" is not an ID`)
 		f.run(t, "z-1").wantGolden(t, 2)
 	})
@@ -117,25 +117,6 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 		if code != 0 || !strings.Contains(out.String(), "Action         stop\n") {
 			t.Errorf("%d %s%s", code, out.String(), errs.String())
 		}
-	})
-}
-
-// TestFlagsInSingularAndPlural checks both forms, and underscores.
-func TestFlagsInSingularAndPlural(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		f := accepted(t).on("POST /operators", 201, `{"id":"op-2","name":"bea","token":"op_x"}`).on("POST /tokens", 201, `{"id":"t-1","name":"pager"}`)
-		f.run(t, "operators", "add", "bea", "--roles", "responder,approver").want(t, 0)
-		f.run(t, "tokens", "add", "pager", "--role", "responder", "--scope", "correction.read", "--expires", "30d").want(t, 0)
-		f.run(t, "block", "--orgs", "acme", "--use_cases", "medical", "--countries", "de", "--public_reason", "p", "--reason", "r").want(t, 0)
-		if got := f.sent("POST /operators")[0].body["roles"]; len(got.([]any)) != 2 {
-			t.Errorf("roles %v", got)
-		}
-		body := f.sent("POST /corrections")[0].body
-		if scope := body["scope"].(map[string]any); len(scope) != 3 || body["public_reason"] != "p" {
-			t.Errorf("%v", body)
-		}
-		f.run(t, "block", "--orgz", "acme").wantGolden(t, 2, "--org")
 	})
 }
 

@@ -18,7 +18,7 @@ func TestOlderRules_AFilterWithOnlyPatternsAsksForRenewal(t *testing.T) {
 			params := correction.Params{Filter: filter, Ready: []string{"sql"}}
 			ready.Complete(&params)
 			if isOlder {
-				params.Ready = nil
+				params = correction.Params{Filter: ready.Expand(&params)}
 			}
 			encoded, err := json.Marshal(params)
 			if err != nil {

@@ -22,7 +22,7 @@ func TestPasswdWithSwappedLinesFails(t *testing.T) {
 			t.Errorf("swapped lines: %+v", got)
 		}
 		with(fresh+old, "operators", "passwd").want(t, 0, "Set the password")
-		with(fresh, "step-up").want(t, 0)
+		with(fresh, "auth", "step-up").want(t, 0)
 
 		// One line is enough, also from a writer that keeps the pipe open.
 		rest, open := io.Pipe()

@@ -144,8 +144,8 @@ func TestOutsidersText_IsMarkedOnEveryLine(t *testing.T) {
 			on("GET /corrections/c-1", 200, fill(`{"id":"c-1","kind":"access","params":{"mode":"block"},"scope":{"users":[TEXT]},"reason":TEXT}`)).
 			on("GET /agents/x", 200, fill(`{"sessions":[{"id":TEXT,"parents":[TEXT]}]}`)).
 			on("GET /signals/s-2", 502, fill(`{"status":502,"code":"unavailable","detail":TEXT}`))
-		for _, command := range []string{"signal show s-1", "cases show t-1", "incident timeline i-1", "reports show rp-1", "corrections c-1", "agents show x",
-			"signal show s-2", "signal show s-1 -o json"} {
+		for _, command := range []string{"signals show s-1", "cases show t-1", "incidents timeline i-1", "signals reports show rp-1", "corrections c-1", "agents show x",
+			"signals show s-2", "signals show s-1 -o json"} {
 			r := f.run(t, strings.Fields(command)...)
 			printed := r.out + r.err
 			if !strings.Contains(printed, forged) || strings.ContainsFunc(printed, words.Misleads) {

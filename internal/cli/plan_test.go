@@ -154,7 +154,7 @@ func TestPlanApply(t *testing.T) {
 		if r := f.run(t, "plan", "apply", "--version", "1", "--reason", "r"); r.code != 1 || !strings.Contains(r.err, "erased") {
 			t.Fatalf("%+v", r)
 		}
-		f = newFake(t).on("GET /plan", 404, noPlan).on("POST /plan", 202, `{"approval":{"id":"a-1","state":"open","says":"put version 1 of the plan in force","takes":{"approvals":1,"approvers":["approver"]}}}`)
+		f = newFake(t).on("GET /plan", 404, noPlan).on("POST /plan/preview", 200, `{}`).on("POST /plan", 202, `{"approval":{"id":"a-1","state":"open","says":"put version 1 of the plan in force","takes":{"approvals":1,"approvers":["approver"]}}}`)
 		if r := f.run(t, "plan", "apply", dir, "--reason", "review"); r.code != 3 || !strings.Contains(r.out, "needs approval") {
 			t.Fatalf("%+v", r)
 		}

@@ -76,7 +76,7 @@ func TestAProposalsCommandAppliesIt(t *testing.T) {
 			`{"kind":"use","params":{"use_case":"legal/advice"},"scope":{"all":true},"reason":"r"}`,
 		} {
 			f := accepted(t).on("POST /proposals", 200, answerWith(text))
-			r := f.run(t, "propose", "tool_misuse", "--tool", "shell", "-o", "json")
+			r := f.run(t, "corrections", "suggest", "tool_misuse", "--tool", "shell", "-o", "json")
 			var l struct {
 				Proposals []struct {
 					Command string `json:"command"`
@@ -119,7 +119,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		odd := `{"kind":"capability","params":{"disable":["tool:a=b, c"]},"scope":{"users":["u-1"]},"reason":"r"}`
 		f := accepted(t).on("POST /proposals", 200, answerWith(odd))
-		r := f.run(t, "propose", "tool-misuse", "user=u-1", "--tool", `"a=b, c"`, "--pattern", "x y", "--reason", "it's r")
+		r := f.run(t, "corrections", "suggest", "tool-misuse", "user=u-1", "--tool", `"a=b, c"`, "--pattern", "x y", "--reason", "it's r")
 		r.wantGolden(t, 0)
 		if len(f.sent("POST /corrections")) != 0 {
 			t.Fatal("a proposal was applied")
@@ -134,8 +134,8 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 		if b := asks[1].body; b["threat"] != "tool_misuse" || fmt.Sprint(b["tools"]) != "[a=b, c]" || b["preview"] != false || b["reason"] != "it's r" {
 			t.Errorf("%v", b)
 		}
-		f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").wantGolden(t, 2, "--apply...1 to 1")
-		f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "1").want(t, 2, "--reason is required")
+		f.run(t, "corrections", "suggest", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").wantGolden(t, 2, "--apply...1 to 1")
+		f.run(t, "corrections", "suggest", "tool_misuse", "user=u-1", "--apply", "1").want(t, 2, "--reason is required")
 	})
 }
 
@@ -145,7 +145,7 @@ func TestAProposalIsAppliedWithAFallbackAndAnEnd(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := accepted(t).on("POST /proposals", 200, answerWith(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`))
 		ask := func(flags ...string) []string {
-			return append([]string{"propose", "unknown", "model=sim-large", "--reason", "r"}, flags...)
+			return append([]string{"corrections", "suggest", "unknown", "model=sim-large", "--reason", "r"}, flags...)
 		}
 		f.run(t, ask("--for", "2h")...).want(t, 2, "--apply")
 		f.run(t, ask("--apply", "1", "--for", "soon")...).want(t, 2, "--for")
@@ -163,7 +163,7 @@ func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 		block := `{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"r"}`
 		body := fmt.Sprintf(proposed, fmt.Sprintf(rungText, 1, block, `,"preview":`+blast)+","+fmt.Sprintf(rungText, 2, stop, `,"wider":true,"preview":{"coverage":{},"unknown":["requests"]}`))
 		f := newFake(t).on("POST /proposals", 200, body)
-		r := f.run(t, "propose", "tool_misuse", "user=u-1")
+		r := f.run(t, "corrections", "suggest", "tool_misuse", "user=u-1")
 		r.wantGolden(t, 0)
 		if strings.Contains(r.out, "\x1b") {
 			t.Error("colours without a terminal")
@@ -175,14 +175,14 @@ func TestThreatsAreListed(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /proposals/threats", 200, `{"threats":[{"name":"overload","title":"Overload","definition":"Too much.","helps":"the key"}]}`)
-		f.run(t, "propose").wantGolden(t, 0)
-		f.run(t, "propose", "-o", "json").want(t, 0, `"name":"overload"`)
-		f.run(t, "propose", "org=acme").wantGolden(t, 2)
-		f.run(t, "propose", "overload", "acme").want(t, 2, `cannot tell what "acme" refers to`)
-		f.run(t, "propose", "overload").wantGolden(t, 2)
-		f.run(t, "propose", "leaking-dta").want(t, 2, `"leaking-dta" is not a known threat`)
-		f.run(t, "propose", "overload", "--all", "--except", "org=acme").wantGolden(t, 2)
+		f.run(t, "corrections", "suggest").wantGolden(t, 0)
+		f.run(t, "corrections", "suggest", "-o", "json").want(t, 0, `"name":"overload"`)
+		f.run(t, "corrections", "suggest", "org=acme").wantGolden(t, 2)
+		f.run(t, "corrections", "suggest", "overload", "acme").want(t, 2, `cannot tell what "acme" refers to`)
+		f.run(t, "corrections", "suggest", "overload").wantGolden(t, 2)
+		f.run(t, "corrections", "suggest", "leaking-dta").want(t, 2, `"leaking-dta" is not a known threat`)
+		f.run(t, "corrections", "suggest", "overload", "--all", "--except", "org=acme").wantGolden(t, 2)
 		f.on("POST /proposals", 422, `{"detail":"is not a threat","status":422,"code":"invalid_field","field":"threat","allowed":["overload"]}`)
-		f.run(t, "propose", "boredom", "--all").want(t, 2, "threat", "overload")
+		f.run(t, "corrections", "suggest", "boredom", "--all").want(t, 2, "threat", "overload")
 	})
 }

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -23,20 +21,4 @@ func TestReference_Commands(t *testing.T) {
 		fmt.Fprintf(&page, "\n%s %s\n\n```text\n%s```\n", level, cmd.CommandPath(), helpText(cmd))
 	}
 	golden.File(t, "../../docs/reference/cli.md", page.String())
-}
-
-// TestDocs_UseCurrentVocabulary reads this list, to keep old spellings out of the manual.
-func TestReference_RenamedCommands(t *testing.T) {
-	t.Parallel()
-	spellings := newSpellings()
-	maps.Copy(spellings, map[string]string{
-		"watch": "status --watch", "version": "--version", "show c-1": "c-1", "restore --before c-1": "corrections revert --before c-1",
-	})
-	var list strings.Builder
-	for _, old := range slices.Sorted(maps.Keys(spellings)) {
-		if noun, verb, _ := strings.Cut(old, " "); spellings[old] != spellings[noun]+" "+verb { // Otherwise the noun's line covers it.
-			fmt.Fprintf(&list, "andon %s = andon %s\n", old, spellings[old])
-		}
-	}
-	golden.File(t, "testdata/renamed-commands.txt", list.String())
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"embed"
 	"slices"
 	"strings"
@@ -15,25 +14,21 @@ import (
 	"andon/internal/lib/releases"
 )
 
-// TestTheReleasedCommandsStand checks that every command, alias and flag of each earlier release still
+// TestTheReleasedCommandsStand checks that every command and flag in the manual of the latest release still
 // exists and takes the same kind of value. With -update, it writes a missing list from today's commands.
 func TestTheReleasedCommandsStand(t *testing.T) {
 	t.Parallel()
-	for _, release := range releases.All {
-		t.Run(release.Commit, func(t *testing.T) {
-			path := "testdata/commands-" + release.Commit + ".txt"
-			list, err := releasedCommands.ReadFile(path)
-			if err != nil && golden.Updating() {
-				header := "# The commands and flags of release " + release.Commit + ". Nothing here is ever changed or removed.\n"
-				golden.File(t, path, header+listCommands(root(&term.Command{})))
-				return
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			checkCommands(t, string(list))
-		})
+	path := "testdata/commands-" + releases.Latest().Commit + ".txt"
+	list, err := releasedCommands.ReadFile(path)
+	if err != nil && golden.Updating() {
+		header := "# The commands and flags in the manual of release " + releases.Latest().Name + ". Remove one only with an upgrade step in CHANGELOG.md.\n"
+		golden.File(t, path, header+listCommands(root(&term.Command{})))
+		return
 	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkCommands(t, string(list))
 }
 
 //go:embed testdata/commands-*.txt
@@ -60,8 +55,6 @@ func listCommands(c *cobra.Command) string {
 
 func checkCommands(t *testing.T, list string) {
 	andon := root(&term.Command{})
-	spellings := newSpellings()
-	currentPath := func(cmd *cobra.Command) string { return cmp.Or(spellings[pathOf(cmd)], pathOf(cmd)) }
 	n := 0
 	for line := range strings.Lines(list) {
 		if line[0] == '#' {
@@ -81,7 +74,7 @@ func checkCommands(t *testing.T, list string) {
 		}
 		for _, w := range words[at:] {
 			if alias, ok := strings.CutPrefix(w, "alias:"); ok {
-				if currentPath(commandAt(c.Parent(), alias)) != currentPath(c) {
+				if commandAt(c.Parent(), alias) != c {
 					t.Errorf("%s: the alias %s is gone", name, alias)
 				}
 				continue

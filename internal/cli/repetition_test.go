@@ -16,7 +16,7 @@ func TestRun_SaysSharedFactsOnce(t *testing.T) {
 		const shared = expiry + `,"state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"]}`
 		f := newFake(t).on("GET /runs/r-1", 200, `{"id":"r-1","state":"running","stop_gap":{`+expiry+`},"corrections":[
 		{"id":"c-1",`+shared+`},{"id":"c-2","with":"c-1",`+shared+`},{"id":"c-3",`+shared+`}]}`)
-		r := f.run(t, "runs", "show", "r-1")
+		r := f.run(t, "playbooks", "runs", "show", "r-1")
 		r.want(t, 0, "c-1, c-2 and c-3 will expire", "c-1 needs confirmation", "c-3 needs confirmation")
 		if strings.Contains(r.out, "c-2 needs confirmation") || strings.Count(r.out, "expire") != 1 {
 			t.Errorf("the run repeats itself:\n%s", r.out)

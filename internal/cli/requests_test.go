@@ -32,7 +32,7 @@ func TestRequests(t *testing.T) {
 		f.run(t, "requests", "--correction", "c-1", "--callers").want(t, 0, "REQUESTS  NOT SERVED", "2,900          31", "omits 2 other callers")
 		newFake(t).on("GET /requests", 200, `{"callers":[{"org":"acme"},{"org":"globex"}],"caller_count":2}`).
 			run(t, "requests", "--callers", "--limit", "1").want(t, 0, "acme", "omits 1 other caller")
-		f.run(t, "requests", "ls", "-o", "json").want(t, 0, `"id":"r-1-2"`, `"missing":[`)
+		f.run(t, "requests", "list", "-o", "json").want(t, 0, `"id":"r-1-2"`, `"missing":[`)
 		newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[],"since":"2026-11-20T11:00:00Z"}`).run(t, "requests").
 			want(t, 0, "No recorded requests match", "cover the time since 11-20 11:00:00")
 		newFake(t).on("GET /requests", 200, `{"requests":[],"missing":[{"gateway":"gw-3","why":"it is silent"}]}`).run(t, "requests").
@@ -76,8 +76,7 @@ func TestTraffic_PointsToChecks(t *testing.T) {
 func TestRequests_ExplainsARejectedBudget(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		f := newFake(t).on("GET /requests", 400, `{"status":400,"code":"invalid_query","field":"budget","detail":"Unknown."}`)
+		f := newFake(t)
 		f.run(t, "requests", "list", "--budget", "5").want(t, 2, "must be a duration with a unit", "--budget 5s")
-		f.run(t, "requests", "list", "--budget", "5s").want(t, 2, "Upgrade the control plane")
 	})
 }

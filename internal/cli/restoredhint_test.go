@@ -20,7 +20,7 @@ func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
 		if err := os.WriteFile(file, []byte("\x1f\x8b\x08\x00"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		f.run(t, "restore-backup", file, "--data", filepath.Join(dir, "data")).want(t, 1, "gunzip")
+		f.run(t, "backups", "restore", file, "--data", filepath.Join(dir, "data")).want(t, 1, "gunzip")
 	})
 }
 
@@ -32,8 +32,8 @@ func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
 		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 			on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"two histories","split_view":"two histories"}]}`).
 			on("GET /recovered", 200, `{"restored_at":"2026-11-20T11:00:00Z","recovered":[{"kind":"correction","id":"c-2","ended":true,"approval":"a-1"}]}`)
-		for _, verb := range []string{"status", "adopt"} {
-			if r := f.run(t, verb); strings.Contains(r.out, "drop c-2") || !strings.Contains(r.out, "a-1") {
+		for _, verb := range []string{"status", "backups adopt"} {
+			if r := f.run(t, strings.Fields(verb)...); strings.Contains(r.out, "drop c-2") || !strings.Contains(r.out, "a-1") {
 				t.Errorf("%s: %s", verb, r.out)
 			}
 		}

@@ -18,17 +18,17 @@ func TestRetention(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /retention", 200, retentionAnswer)
-		f.run(t, "retention").wantGolden(t, 0, "(A 1)", "7 more records")
-		f.run(t, "retention", "-o", "json").want(t, 0, `"held_by":"legal hold lh-1"`)
-		f.run(t, "retention", "x").wantGolden(t, 2)
+		f.run(t, "ledger", "retention").wantGolden(t, 0, "(A 1)", "7 more records")
+		f.run(t, "ledger", "retention", "-o", "json").want(t, 0, `"held_by":"legal hold lh-1"`)
+		f.run(t, "ledger", "retention", "x").wantGolden(t, 2)
 
 		const hold = `{"id":"lh-1","of":"i-7","reason":"claim","by":"op-1","at":"2026-11-01T00:00:00Z","entry":9}`
 		f.on("POST /retention/holds", 201, hold).on("POST /retention/holds/lh-1/release", 200, hold).on("POST /retention/clock", 200, `{"state":"sound","now":"2026-11-23T12:00:00Z"}`)
-		f.run(t, "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon ledger retention release lh-1")
-		f.run(t, "retention", "release", "lh-1", "--reason", "settled").wantGolden(t, 0)
-		f.run(t, "retention", "release", "lh-1").want(t, 2, "--reason is required")
-		f.run(t, "retention", "clock", "noon", "--reason", "r").wantGolden(t, 2)
-		f.run(t, "retention", "clock", "2026-11-23T12:00:00Z", "--reason", "it was off").wantGolden(t, 0)
+		f.run(t, "ledger", "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon ledger retention release lh-1")
+		f.run(t, "ledger", "retention", "release", "lh-1", "--reason", "settled").wantGolden(t, 0)
+		f.run(t, "ledger", "retention", "release", "lh-1").want(t, 2, "--reason is required")
+		f.run(t, "ledger", "retention", "clock", "noon", "--reason", "r").wantGolden(t, 2)
+		f.run(t, "ledger", "retention", "clock", "2026-11-23T12:00:00Z", "--reason", "it was off").wantGolden(t, 0)
 	})
 }
 
@@ -39,7 +39,7 @@ func TestEvidenceThatRetentionErased(t *testing.T) {
 		const gone = `{"id":"e-1","state":"sealed","models":[],"corrections":[],"reason":"r","by":"op-1","at":"2026-01-01T00:00:00Z","sha256":"00","size":7,"stored":"erased","missing":[],
 "erased":{"class":"evidence","keep":"30d","basis":"b","plan_version":1,"at":"2026-11-20T00:00:00Z","entry":12,"items":["e-1"]}}`
 		f := newFake(t).on("GET /evidence/e-1", 200, gone).on("GET /evidence", 200, `{"evidence":[`+gone+`]}`)
-		f.run(t, "evidence", "show", "e-1").wantGolden(t, 0)
-		f.run(t, "evidence", "ls").want(t, 0, "erased")
+		f.run(t, "incidents", "evidence", "show", "e-1").wantGolden(t, 0)
+		f.run(t, "incidents", "evidence", "list").want(t, 0, "erased")
 	})
 }

@@ -50,56 +50,56 @@ cem: status
 dan: status
 eva: status
 finn: status
-cem: ratify c-1
-cem: pulls
-cem: review v-1 justified
+cem: corrections confirm c-1
+cem: approvals reviews
+cem: approvals reviews complete v-1 justified
 bea: block org=acme --for 1h --reason "many keys"
-bea: extend c-2 --for 2h
-cem: share c-2 0.5
-bea: propose
-bea: propose tool_misuse model=sim-large
+bea: corrections extend c-2 --for 2h
+cem: corrections share c-2 0.5
+bea: corrections suggest
+bea: corrections suggest tool_misuse model=sim-large
 bea: limit --requests 10/min --per user --all --reason load
 cem: lift c-3
-cem: restore --before c-1 --yes
-bea: signal send "odd answers" --type drift --source monitor --model sim-large
-bea: cases ls
+cem: corrections revert --before c-1 --yes
+bea: signals send "odd answers" --type drift --source monitor --model sim-large
+bea: cases list
 bea: cases show t-1
 bea: cases assess t-1 "real"
-bea: incident open --case t-1
-bea: incident open "something is wrong"
-bea: incident close i-2 false_positive
-bea: incident ls
-bea: incident show i-1
-bea: incident severity i-1 --harm limited_harm:suspected
+bea: incidents create --case t-1
+bea: incidents create "something is wrong"
+bea: incidents close i-2 false_positive
+bea: incidents list
+bea: incidents show i-1
+bea: incidents severity i-1 --harm limited_harm:suspected
 bea: stop sim-large --incident i-1 --reason "odd answers"
-bea: incident show i-1
-bea: incident status i-1 investigating
-bea: incident status i-1 contained
-bea: incident note i-1 "the caller is bob" --personal
-bea: incident timeline i-1
+bea: incidents show i-1
+bea: incidents status i-1 investigating
+bea: incidents status i-1 contained
+bea: incidents note i-1 "the caller is bob" --personal
+bea: incidents timeline i-1
 bea: status
 cem: status
 cem: lift c-4
-cem: incident status i-1 recovering
-cem: incident status i-1 resolved
-cem: incident close i-1 resolved --text "a new version"
-cem: incident reopen i-1 --reason "again"
-bea: decide open --threat tool_misuse --model sim-large
-bea: decide ls
-bea: decide show d-1
-cem: decide do d-1 1 --reason "a test"
-cem: decide show d-1
-bea: concern raise --topic process --text "nobody answers"
+cem: incidents status i-1 recovering
+cem: incidents status i-1 resolved
+cem: incidents close i-1 resolved --text "a new version"
+cem: incidents reopen i-1 --reason "again"
+bea: incidents decisions create --threat tool_misuse --model sim-large
+bea: incidents decisions list
+bea: incidents decisions show d-1
+cem: incidents decisions do d-1 1 --reason "a test"
+cem: incidents decisions show d-1
+bea: signals concerns raise --topic process --text "nobody answers"
 eva: status
-eva: concern ls
-eva: concern show k-1
+eva: signals concerns list
+eva: signals concerns show k-1
 ann: keys create --org acme --user bob
-ann: keys ls
-ann!: list add banned bob
-ann: list load banned FOLDER/users.txt --dimension users
-ann: list add banned bob
-ann: list ls
-ann: list show banned
+ann: keys list
+ann!: callers lists add banned bob
+ann: callers lists load banned FOLDER/users.txt --dimension users
+ann: callers lists add banned bob
+ann: callers lists list
+ann: callers lists show banned
 bea: block --list banned --reason abuse
 ann!: plan check
 ann!: plan show
@@ -111,25 +111,25 @@ ann: plan show
 ann!: plan check
 ann: status
 bea: status
-bea: on-call
-bea: playbook ls
+bea: operators on-call
+bea: playbooks list
 ann: approvals
-ann: alerts ls
-ann: signing-keys ls
+ann: alerts list
+ann: gateways signing-keys list
 ann!: operators roles bea --role responder,approver
-ann: operators rm gil
-ann: evidence take
-ann: evidence ls
-ann: custody open sim-small --reason theft --legal-basis "order 7"
-ann: custody show case-1
+ann: operators delete gil
+ann: incidents evidence take
+ann: incidents evidence list
+ann: corrections custody create sim-small --reason theft --legal-basis "order 7"
+ann: corrections custody show case-1
 ann: status
-ann: log
-ann: retention
-ann: runs ls
-ann: holds
+ann: ledger log
+ann: ledger retention
+ann: playbooks runs list
+ann: approvals held
 ann: models
-ann: kinds
-ann: points
+ann: corrections kinds
+ann: gateways
 `
 
 var tokenLine = regexp.MustCompile(`(?m)^op_\S+$`)

@@ -16,10 +16,10 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 		"pending":[{"run":"r-2","step":"tell","do":"done","what":"tell the customer","who":"an operator"},{"run":"r-2","step":"stop","do":"confirm","what":"stop it","who":"an operator"}]}`).
 			on("GET /runs/r-2", 200, `{"id":"r-2","playbook":"leak","state":"running","steps":[],"exit":[],"corrections":[],"pending":[]}`).
 			on("GET /plan", 404, noPlan).on("GET /playbooks", 200, `{"playbooks":[]}`)
-		r := f.run(t, "runs")
+		r := f.run(t, "playbooks", "runs")
 		r.want(t, 0, "[exercise] leak", "andon playbooks runs done r-2 tell --note TEXT\n", "andon playbooks runs confirm r-2 stop\n")
-		f.run(t, "runs", "show", "r-2").want(t, 0, "without lifting its corrections: andon playbooks runs pause r-2 --reason TEXT")
-		f.run(t, "playbook", "ls").want(t, 0, `andon plan init --from-installation plan`+"\n")
+		f.run(t, "playbooks", "runs", "show", "r-2").want(t, 0, "without lifting its corrections: andon playbooks runs pause r-2 --reason TEXT")
+		f.run(t, "playbooks", "list").want(t, 0, `andon plan init --from-installation plan`+"\n")
 	})
 }
 
@@ -30,7 +30,7 @@ func TestAnApprovedListChangeIsNotWaitedFor(t *testing.T) {
 		const done = `{"id":"a-7","state":"carried","says":"remove u-2 from the list banned, which then has 2 entries","revision":37,"effect":{"points":[{"name":"gw-1","state":"synced","revision":37}]}}`
 		f := newFake(t).on("POST /approvals/a-7/approve", 200, done).on("GET /approvals/a-7", 200, done)
 		began := time.Now()
-		r := f.run(t, "approve", "a-7")
+		r := f.run(t, "approvals", "approve", "a-7")
 		r.want(t, 0, "revision 37.", "remove u-2 from the list banned")
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("it took %s", took)
@@ -43,7 +43,7 @@ func TestAPartOfALoadWaits(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("PUT /lists/banned", 202, `{"done":"2 entries were added","approval":{"id":"a-1","state":"open","says":"change the list banned: +0 −2, 3 entries after","takes":{"approvals":1,"approvers":["commander"]},"can_answer":["cem"]}}`)
-		f.run(t, "list", "load", "banned", "list_test.go", "--reason", "nightly", "--yes").wantGolden(t, 3)
+		f.run(t, "callers", "lists", "load", "banned", "list_test.go", "--reason", "nightly", "--yes").wantGolden(t, 3)
 	})
 }
 
@@ -52,7 +52,7 @@ func TestALowerSeverityNeedsAReason(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("POST /incidents/i-9/severity", 422, `{"code":"invalid_field","field":"reason","detail":"is missing","status":422}`)
-		f.run(t, "incident", "severity", "i-9", "SEV-4").want(t, 2, "--reason is required")
+		f.run(t, "incidents", "severity", "i-9", "SEV-4").want(t, 2, "--reason is required")
 		if sent := f.sent("POST /incidents/i-9/severity"); len(sent) != 1 || strings.Contains(string(sent[0].line), "no reason") {
 			t.Errorf("%v", sent)
 		}
@@ -78,7 +78,7 @@ func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
 			f.on("GET /corrections/"+id, 404, missing).on("POST /corrections/"+id+"/lift", 404, missing).on("POST /corrections/"+id+"/preview", 404, missing)
 		}
 		for line, hint := range map[string]string{"lift i-1 --reason r": "andon incidents show i-1", "lift i-1 --preview": "andon incidents show i-1", "corrections i-1": "andon incidents show i-1",
-			"lift a-1 --reason r": "run: andon a-1", "extend big --for 1h --reason r": "andon corrections"} {
+			"lift a-1 --reason r": "run: andon a-1", "corrections extend big --for 1h --reason r": "andon corrections"} {
 			r := f.run(t, strings.Fields(line)...)
 			if r.want(t, 1, hint); strings.Contains(r.err, "model=") {
 				t.Errorf("%s: %s", line, r.err)
@@ -92,7 +92,7 @@ func TestANoticeIsShownWithoutATerminal(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		n := `{"id":"n-3","state":"queued","kind":"first","audience":"customers","subject":"An outage","text":"We are on it."}`
 		f := newFake(t).on("POST /notices/n-3/release", 200, n).on("POST /notices", 201, n)
-		f.run(t, "notices", "release", "n-3").wantGolden(t, 0)
+		f.run(t, "notices", "approve", "n-3").wantGolden(t, 0)
 		f.run(t, "notices", "send", "--to", "customers").wantGolden(t, 0)
 	})
 }

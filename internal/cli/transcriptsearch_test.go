@@ -15,7 +15,7 @@ const (
 )
 
 func searchFor(more ...string) []string {
-	return append([]string{"requests", "--search", "globex", "--incident", "i-1", "--reason", "find other agents"}, more...)
+	return append([]string{"requests", "search", "globex", "--incident", "i-1", "--reason", "find other agents"}, more...)
 }
 
 func TestSearchTranscripts_StartsWithTheCoverageAndEscapesExcerpts(t *testing.T) {

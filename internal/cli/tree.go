@@ -88,8 +88,8 @@ func (c *command) buildTree() *cobra.Command {
 		nest(c.configCmd(), c.manualCmd()),
 		nest(record.Ledger, status.Log, record.Retention, record.OpenC2),
 		term.Group("backups", "Create and restore backups of Andon's data", backup.Create, backup.Restore, record.Adopt, record.Drop, record.Dismiss),
+		c.versionCmd(),
 	)
-	addOldSpellings(andon, status.Watch, c.versionCmd())
 	return andon
 }
 

@@ -2,9 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -25,59 +22,6 @@ func visibleCommands(cmd *cobra.Command) (all []*cobra.Command) {
 	return all
 }
 
-// newSpellings maps the released path of each renamed command to its path today, both without "andon".
-func newSpellings() map[string]string {
-	andon := root(&term.Command{})
-	released := map[*cobra.Command]string{}
-	for _, old := range oldCommands {
-		released[commandAt(andon, old.current)] = old.released
-	}
-	spellings := map[string]string{}
-	for _, cmd := range visibleCommands(andon) {
-		if released[cmd] == "" {
-			released[cmd] = strings.TrimSpace(released[cmd.Parent()] + " " + term.FormerVerb(cmd))
-		}
-		if _, rest := term.Descend(andon, released[cmd]); rest == "" && released[cmd] != pathOf(cmd) {
-			spellings[released[cmd]] = pathOf(cmd)
-		}
-	}
-	spellings["drill"] = "plan drills run"
-	for _, verb := range []string{"", " list", " show"} {
-		spellings["callers sessions"+verb] = "agents" + verb
-	}
-	for _, verb := range []string{"", " list", " test"} {
-		spellings["config alerts"+verb] = "alerts" + verb
-	}
-	return spellings
-}
-
-func pathOf(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "andon ") }
-
-func TestTree_OldSpellingsNameCurrentCommands(t *testing.T) {
-	t.Parallel()
-	andon := root(&term.Command{})
-	paths := slices.Concat(slices.Collect(maps.Keys(oldVerbs)), slices.Collect(maps.Keys(oldAliases)))
-	for _, old := range oldCommands {
-		paths = append(paths, old.current)
-	}
-	for _, path := range paths {
-		if cmd := commandAt(andon, path); pathOf(cmd) != path || cmd.Hidden {
-			t.Errorf("legacy.go names andon %s, which is not a current command", path)
-		}
-	}
-}
-
-func TestTree_DrillListRunsNoDrill(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		f := newFake(t).on("GET /drills", 200, `{"drills":[]}`)
-		f.run(t, "drill", "list").want(t, 0)
-		if len(f.seen) != 1 || f.seen[0].line != "GET /drills" {
-			t.Errorf("andon drill list sent %v", f.seen)
-		}
-	})
-}
-
 func TestTree_IsRegular(t *testing.T) {
 	t.Parallel()
 	andon := root(&term.Command{})
@@ -89,59 +33,11 @@ func TestTree_IsRegular(t *testing.T) {
 			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
 		}
 	}
-	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {
-		if cmd.Hidden && spellings[cmd.Name()] == "" && !slices.Contains([]string{"show", "version", "watch"}, cmd.Name()) {
-			t.Errorf("%s is hidden and has no current spelling, so nobody can find it", cmd.CommandPath())
+		if cmd.Hidden && cmd.Name() != "show" {
+			t.Errorf("%s is hidden, so nobody can find it", cmd.CommandPath())
 		}
 	}
-}
-
-// TestTree_OldSpellingsDoTheSame runs the first example of each renamed command under both spellings.
-func TestTree_OldSpellingsDoTheSame(t *testing.T) {
-	bubble.Run(t, func(t *testing.T) {
-		t.Chdir(t.TempDir())
-		andon, reachedServer := root(&term.Command{}), 0
-		f := newFake(t)
-		for old, path := range newSpellings() {
-			oldCmd, newCmd := commandAt(andon, old), commandAt(andon, path)
-			if was, is := oldCmd.LocalFlags().FlagUsages(), newCmd.LocalFlags().FlagUsages(); was != is {
-				t.Errorf("%s has the flags\n%s\nbut %s has\n%s", old, was, path, is)
-			}
-			example, _, _ := strings.Cut(examplesOf(newCmd), "\n")
-			arguments, own := strings.CutPrefix(example, "  andon "+path)
-			usesMachine := strings.HasPrefix(path, "serve") || strings.Contains(arguments, "/") || slices.Contains([]string{"login", "drill machine"}, old)
-			if !own || usesMachine || commandAt(newCmd, arguments) != newCmd {
-				continue
-			}
-			run := func(spelling string) (outcome []string) {
-				before := len(f.seen)
-				r := f.run(t, slices.Concat(strings.Fields(spelling), shellWords(arguments), []string{"-o", "json"})...)
-				for _, request := range f.seen[before:] {
-					outcome = append(outcome, fmt.Sprint(request.line, request.query, request.body))
-				}
-				return append(outcome, fmt.Sprint(r.code, r.out))
-			}
-			was, is := run(old), run(path)
-			if !reflect.DeepEqual(was, is) {
-				t.Errorf("%s did %q, but %s did %q", old, was, path, is)
-			}
-			if len(is) > 1 {
-				reachedServer++
-			}
-		}
-		if reachedServer < 120 {
-			t.Errorf("only %d examples reached the control plane", reachedServer)
-		}
-	})
-}
-
-func TestTree_NamesThatResembleMovedCommandsStillWork(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"oncall"}]}`)
-		f.run(t, "operators", "oncall").want(t, 0, "op-1")
-	})
 }
 
 func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
@@ -158,7 +54,7 @@ func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 				}
 			}
 		}
-		newFake(t).run(t, "ratify", "--help").want(t, 0, "Usage:\n  andon ratify ID")
+		newFake(t).run(t, "corrections", "confirm", "--help").want(t, 0, "Usage:\n  andon corrections confirm ID")
 	})
 }
 
@@ -194,8 +90,8 @@ func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 			"roll-back sim-large": "andon rollback", "roll-back --help": "andon rollback",
 			"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
 			"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests related ID", "audit": "andon ledger log",
-			"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
-			"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
+			"suggest": "andon corrections suggest", "incidnets": "andon incidents",
+			"incidents new x": "andon incidents create", "gateways delet gw-1": "andon gateways delete", "auth logn": "andon auth login",
 			"cases ack t-1": "andon cases assess", "cases acknowledge t-1": "andon cases assess",
 			"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",
 		} {

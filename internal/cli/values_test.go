@@ -33,14 +33,14 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		for _, args := range [][]string{
 			{"limit", "--requests", "5/1m", "--per", "", "--all"}, {"limit", "--concurrent", "5", "--on-exceed=", "--all"}, {"block", "org=acme", "--when", ""}, {"block", "org=acme", "--except-when", " "},
 			{"block", "org=acme", "--for", ""}, {"stop", "x", "--for="}, {"stop", "x", "--start="}, {"block", "org=acme", "--fallback="}, {"prohibit", "medical", "--acknowledge-by=", "--all"},
-			{"filter", "--detector", "d", "--on-error=", "--all"}, {"emergency", "sign", "--key", "k", "--stop", "L3", "--model", "x", "--for="}, {"propose", "account_misuse", "user=u-1", "--when="},
+			{"filter", "--detector", "d", "--on-error=", "--all"}, {"emergency", "sign", "--key", "k", "--stop", "L3", "--model", "x", "--for="}, {"corrections", "suggest", "account_misuse", "user=u-1", "--when="},
 		} {
 			f.run(t, append(args, "--reason", "r")...).wantGolden(t, 2)
 		}
 		// An empty value in a list is an error.
 		for _, args := range [][]string{
 			{"block", "user=,u-1"}, {"block", "user=u-1, "}, {"block", "--user", ",u-1"}, {"block", "org=acme", "--except", "user=,u-1"}, {"allow-only", "org=acme,,globex"}, {"stop", ",sim-small"},
-			{"disable", ",shell", "--all"}, {"pin", ",sim-small", "previous"}, {"custody", "open", ",sim-small", "--legal-basis", "l"}, {"propose", "account_misuse", "user=,u-1"},
+			{"disable", ",shell", "--all"}, {"pin", ",sim-small", "previous"}, {"corrections", "custody", "create", ",sim-small", "--legal-basis", "l"}, {"corrections", "suggest", "account_misuse", "user=,u-1"},
 		} {
 			f.run(t, append(args, "--reason", "r")...).wantGolden(t, 2)
 		}
@@ -91,11 +91,11 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t)
 		for _, c := range []struct{ args, sent string }{
-			{"lift C-82 82,c-1 --reason r", "POST /corrections/c-82/lift"}, {"lift c-7,82 --reason r", "POST /corrections/c-7/lift"}, {"links 83", "GET /corrections/c-83"}, {"corrections C-9", "GET /corrections/c-9"},
+			{"lift C-82 82,c-1 --reason r", "POST /corrections/c-82/lift"}, {"lift c-7,82 --reason r", "POST /corrections/c-7/lift"}, {"corrections C-9", "GET /corrections/c-9"},
 			{"corrections show 8", "GET /corrections/c-8"}, {"corrections links list 84", "GET /corrections/c-84"}, {"corrections confirm 9 --reason r", "POST /corrections/c-9/ratify"},
-			{"ratify 8 --reason r", "POST /corrections/c-8/ratify"}, {"approve A-3 --reason r", "POST /approvals/a-3/approve"}, {"keys revoke 4,K-5", "DELETE /keys/k-4"}, {"incident show 7", "GET /incidents/i-7"},
-			{"adopt C-7 --reason r", "POST /recovered/c-7/adopt"}, {"runs resume 3", "POST /runs/r-3/resume"}, {"custody show 2", "GET /custody/case-2"}, {"decide show D-1", "GET /decisions/d-1"},
-			{"lift u-82 --reason r", "POST /corrections/u-82/lift"}, {"share 8 0.5 --reason r", "POST /corrections/c-8/share"},
+			{"corrections confirm 8 --reason r", "POST /corrections/c-8/ratify"}, {"approvals approve A-3 --reason r", "POST /approvals/a-3/approve"}, {"keys revoke 4,K-5", "DELETE /keys/k-4"}, {"incidents show 7", "GET /incidents/i-7"},
+			{"backups adopt C-7 --reason r", "POST /recovered/c-7/adopt"}, {"playbooks runs resume 3", "POST /runs/r-3/resume"}, {"corrections custody show 2", "GET /custody/case-2"}, {"incidents decisions show D-1", "GET /decisions/d-1"},
+			{"lift u-82 --reason r", "POST /corrections/u-82/lift"}, {"corrections share 8 0.5 --reason r", "POST /corrections/c-8/share"},
 		} {
 			f.run(t, strings.Fields(c.args)...)
 			if len(f.sent(c.sent)) != 1 {
@@ -132,7 +132,7 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 		for text, want := range map[string]float64{"0.1": .1, "10%": .1, "33.3 %": .333, "100%": 1, "1": 1, ".5%": .005} {
 			f := accepted(t).on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
 			f.run(t, "block", "org=zoo", "--share", text, "--reason", "r").want(t, 0)
-			f.run(t, "share", "c-1", text, "--reason", "r").want(t, 0)
+			f.run(t, "corrections", "share", "c-1", text, "--reason", "r").want(t, 0)
 			for _, line := range []string{"POST /corrections", "POST /corrections/c-1/share"} {
 				if got := f.sent(line)[0].body["share"]; got != want {
 					t.Errorf("%s %s: %v", line, text, got)
@@ -143,16 +143,16 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 		for text, want := range map[string]string{"10": "try: --share 10%", "0%": "above 0, up to 1 or 100%", "101%": "above 0, up to 1 or 100%", "a tenth": `--share "a tenth"...above 0, up to 1 or 100%`, "NaN": "above 0", "1e1%": "above 0"} {
 			f.run(t, "block", "org=zoo", "--share", text, "--reason", "r").want(t, 2, want)
 		}
-		f.run(t, "authority", "ask", "loosen", "--share", "1000%").want(t, 2, "above 0, up to 1 or 100%")
-		f.run(t, "share", "0.5", "c-16", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections share c-16 0.5")
-		f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections links delete c-2 device=d-1")
-		f.run(t, "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon corrections extend c-1 --for 2h")
+		f.run(t, "approvals", "rules", "ask", "loosen", "--share", "1000%").want(t, 2, "above 0, up to 1 or 100%")
+		f.run(t, "corrections", "share", "0.5", "c-16", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections share c-16 0.5")
+		f.run(t, "corrections", "links", "delete", "device=d-1", "c-2", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections links delete c-2 device=d-1")
+		f.run(t, "corrections", "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon corrections extend c-1 --for 2h")
 		f.on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","detail":"there is no correction \"sim-large\""}`)
 		f.on("POST /corrections/c3/lift", 404, `{"code":"not_found","detail":"there is no correction \"c3\""}`)
 		f.run(t, "lift", "c3", "--reason", "r").want(t, 1, "Did you mean c-3?", "run: andon corrections")
 		f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "There is no correction", "run: andon corrections")
 		f.run(t, "prohibit", "legal", "--threshold", "high", "--all", "--reason", "r").want(t, 2, `--threshold must be a number, not "high"`, "try: --threshold 0.5")
-		f.run(t, "propose", "x", "--apply", "first").want(t, 2, `--apply must be a whole number, not "first"`)
+		f.run(t, "corrections", "suggest", "x", "--apply", "first").want(t, 2, `--apply must be a whole number, not "first"`)
 		f.run(t, "stop", "x", "--yes=maybe", "--reason", "r").want(t, 2, "--yes must be true or false")
 	})
 }
@@ -169,7 +169,7 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 			return at
 		}
 		load := func(args ...string) result {
-			return r.as("ann", append([]string{"list", "load", "banned", "--reason", "r", "--wait", "0"}, args...)...)
+			return r.as("ann", append([]string{"callers", "lists", "load", "banned", "--reason", "r", "--wait", "0"}, args...)...)
 		}
 		good, empty := file("good.txt", "u-1\nu-2\n"), file("empty.txt", "\n")
 		load(good).want(t, 2, "A new list needs a dimension", "--dimension users")
@@ -186,7 +186,7 @@ func TestAskingWhoDecidesNamesWhatTheRulesLeaveOut(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("POST /authority/ask", 200, `{"takes":{"rules":["the-commander-decides"],"roles":["commander"]},"people":["cem"]}`)
-		f.run(t, "authority", "ask", "decide").wantGolden(t, 0)
+		f.run(t, "approvals", "rules", "ask", "decide").wantGolden(t, 0)
 	})
 }
 
@@ -194,7 +194,7 @@ func TestWhatKeepsAnIncidentOpenIsNotCalledAllowed(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("POST /incidents/i-7/close", 409, `{"status":409,"code":"out_of_order","detail":"i-7 cannot be closed yet","allowed":["lift c-4, or name an owner for it"]}`)
-		if r := f.run(t, "incident", "close", "i-7", "resolved", "--text", "done"); !strings.Contains(r.err, "first: lift c-4") {
+		if r := f.run(t, "incidents", "close", "i-7", "resolved", "--text", "done"); !strings.Contains(r.err, "first: lift c-4") {
 			t.Errorf("%+v", r)
 		}
 	})

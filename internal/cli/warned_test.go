@@ -14,6 +14,6 @@ func TestCommandsPrintTheWarningsOfCorrections(t *testing.T) {
 			on("POST /legal-orders/lo-1/comply", 200, `{"order":{"id":"lo-1"},"correction":"c-1","says":"block of key k4",`+warned+`}`).
 			on("GET /corrections/c-1", 200, `{"id":"c-1","state":"active","kind":"access"}`)
 		f.run(t, "approvals", "show", "a-1").wantGolden(t, 0)
-		f.run(t, "legal-orders", "comply", "lo-1", "--yes", "--wait", "10ms").wantGolden(t, 4)
+		f.run(t, "corrections", "legal-orders", "comply", "lo-1", "--yes", "--wait", "10ms").wantGolden(t, 4)
 	})
 }

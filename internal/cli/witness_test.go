@@ -66,7 +66,6 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	run("verify", "--data", dir, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "Personal data: 1 stored value matched", "cosigned the first 3 entries...andon/gateway/gw-1, andon/gateway/gw-2", "the last 1...only the control plane's signature")
 	run("verify", "--data", dir, "--witness", keys[1], "-o", "json").want(t, 0, `"cosigned_entries":3`)
 	run("verify", "--data", dir, "--checkpoint", checkpoint).want(t, 0, "sound: 4 entries")
-	run("verify", "--data", dir, "--trusted", checkpoint).want(t, 0, "sound: 4 entries")
 	for _, edited := range []string{strings.TrimSpace(both), "\n" + both + "\n", "\ufeff" + strings.ReplaceAll(both, "\n", "\r\n")} {
 		run("verify", "--data", dir, "--checkpoint", keep("edited", edited)).want(t, 0, "sound: 4 entries")
 	}

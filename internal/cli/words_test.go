@@ -101,14 +101,6 @@ func TestALiftSaysWhatElseHolds(t *testing.T) {
 	})
 }
 
-func TestVerbsThatTheControlPlaneDoesNotKnowYet(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
-		f.run(t, "pin", "sim-large", "v1", "--reason", "r").wantGolden(t, 2)
-	})
-}
-
 func TestTheFieldIsTheSubject(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
@@ -137,7 +129,7 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 func TestTheAddressOfAGateway(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		newFake(t).run(t, "status").wantGolden(t, 1)
+		newFake(t).on("GET /overview", 404, `{"title":"Not found","status":404,"detail":"nothing here"}`).run(t, "status").wantGolden(t, 1)
 	})
 }
 
@@ -146,7 +138,7 @@ func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 			on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
-		for _, verb := range []string{"status", "points"} {
+		for _, verb := range []string{"status", "gateways"} {
 			f.run(t, verb).wantGolden(t, 0)
 		}
 	})
@@ -159,7 +151,7 @@ func TestEmergencyOrdersAreNotCalledEnforcedWhereTheyAreObserved(t *testing.T) {
 			`{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"],"endpoints":[{"type":"ext_proc","capabilities":[]}]},` +
 			`{"name":"gw-3","state":"synced","revision":7,"emergencies":["e-1"],"mode":"enforce"}]}`
 		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points)
-		for _, verb := range []string{"status", "points"} {
+		for _, verb := range []string{"status", "gateways"} {
 			out := f.run(t, verb).out
 			if !strings.Contains(out, "e-1 is only observed by gw-1, gw-2,") || !strings.Contains(out, "e-1 is enforced by gw-3,") {
 				t.Errorf("andon %s printed:\n%s", verb, out)
@@ -184,7 +176,7 @@ func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 				io.WriteString(w, `{"revision":1,"points":[]}`)
 			}))
 			var said lockedText
-			Main(t.Context(), term.Env{Network: bubble.Network(t), Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
+			Main(t.Context(), term.Env{Network: bubble.Network(t), Args: []string{"gateways", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
 				Lookup: func(string) (string, bool) { return "", false }})
 			s.Close()
 			if text := said.String(); strings.Contains(text, "andon emergency") == there || strings.Contains(text, "is running") != there || strings.Contains(text, "gateway") {

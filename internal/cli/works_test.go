@@ -15,13 +15,13 @@ func TestWorksAreListed(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t).on("GET /works", 200, someWorks)
-		f.run(t, "works", "--model", "sim-large", "--state", "running").wantGolden(t, 0, "batch_1", "omits 1 more job.", "acme")
-		if r := f.run(t, "works", "-o", "json"); r.code != 0 || !strings.Contains(r.out, `"stops":{`) {
+		f.run(t, "callers", "jobs", "--model", "sim-large", "--state", "running").wantGolden(t, 0, "batch_1", "omits 1 more job.", "acme")
+		if r := f.run(t, "callers", "jobs", "-o", "json"); r.code != 0 || !strings.Contains(r.out, `"stops":{`) {
 			t.Errorf("%+v", r)
 		}
-		newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works").wantGolden(t, 0)
-		newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works", "--model", "sim-larg").wantGolden(t, 0)
-		newFake(t).on("GET /works", 200, `{"points":0,"answered":0,"works":[]}`).run(t, "works").wantGolden(t, 0)
+		newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "callers", "jobs").wantGolden(t, 0)
+		newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "callers", "jobs", "--model", "sim-larg").wantGolden(t, 0)
+		newFake(t).on("GET /works", 200, `{"points":0,"answered":0,"works":[]}`).run(t, "callers", "jobs").wantGolden(t, 0)
 	})
 }
 

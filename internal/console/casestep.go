@@ -200,12 +200,3 @@ func (v *visit) confirmCaseStep(id string) (string, error) {
 	form.noteOnCase(v, &made)
 	return form.linkToResult(&made), nil
 }
-
-// showStopLink serves /stop. Alerts of earlier releases link to /stop?case=ID, which leads to the case's page.
-func showStopLink(v *visit) error {
-	query := v.r.URL.Query()
-	if len(query) == 1 && query.Get("case") != "" {
-		return v.goTo(kinds.TriageCase.Link(query.Get("case")))
-	}
-	return showNewCorrection(v)
-}

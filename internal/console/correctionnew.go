@@ -25,7 +25,7 @@ func newCorrectionRoutes() []route {
 		{"POST /related/block", showNewCorrection},
 		{"GET /corrections/new", showNewCorrection},
 		{"POST /corrections/new", postNewCorrection},
-		{"GET /stop", showStopLink},
+		{"GET /stop", showNewCorrection},
 		{"POST /stop", postNewCorrection},
 	}
 }
@@ -207,8 +207,8 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 	}
 	switch trial := s.Preview.Command; {
 	case trial != nil && trial.Problem != nil:
-		s.Refusal, s.HasOlder = sentence(trial.Problem.Detail), trial.Problem.Code == "older_gateways"
-		if d.Ask == nil && !s.HasOlder {
+		s.Refusal, s.NeedsConsent = sentence(trial.Problem.Detail), trial.Problem.Code == "older_gateways"
+		if d.Ask == nil && !s.NeedsConsent {
 			d.Ask = whoMay(v, lackedRoles(trial.Problem))
 		}
 	case len(s.Lacking) > 0 || len(s.Lists) > 0 && d.Get("do") == "block" && !s.Preview.Known(s.Preview.Requests):

@@ -18,14 +18,14 @@ import (
 // correctionSummary describes a previewed request. It has no access to the form, so it can only say what will be sent.
 type correctionSummary struct {
 	api.NewCorrection
-	Digest   string
-	Preview  *api.Preview
-	Lift     api.AuthorityAnswer
-	Lists    []api.List
-	Lacking  []string // gateways that have not loaded the lists, and so cannot count their callers
-	Refusal  string   // why the correction cannot be applied
-	HasOlder bool     // the operator first has to accept a substitute on older gateways
-	now      time.Time
+	Digest       string
+	Preview      *api.Preview
+	Lift         api.AuthorityAnswer
+	Lists        []api.List
+	Lacking      []string // gateways that have not loaded the lists, and so cannot count their callers
+	Refusal      string   // why the correction cannot be applied
+	NeedsConsent bool     // the operator first has to accept what an endpoint enforces instead
+	now          time.Time
 }
 
 func (s *correctionSummary) asCorrection() *correction.Correction {

@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/slicesx"
@@ -110,7 +111,7 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 		if err != nil {
 			return err
 		}
-		f := c.Params.Filter
+		f := ready.Expand(&c.Params)
 		switch {
 		case f == nil || f.Direction == "input" || f.ByName || f.ReviewsSessions():
 			continue

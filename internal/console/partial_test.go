@@ -17,7 +17,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 	for why, undecided := range map[string]int64{"what the filter would match": 39, "past requests of these sessions": 0} {
 		none := new(int64)
 		p := &api.Preview{Coverage: api.Coverage{Points: 1, Answered: 1, Recorded: 39}, Requests: none, Refused: none, Users: none, Keys: none, Already: none,
-			ShareOfTraffic: new(0.0), Undecided: &undecided, Unknown: []string{why}}
+			ShareOfTraffic: new(0.0), Undecided: &undecided, Incomplete: undecided == 0, Unknown: []string{why}}
 		option := api.DecisionOptionSeen{}
 		option.N, option.Title, option.Seen.Each = 1, "filter", []incident.Effect{{Reach: incident.Reach{Share: new(float64(undecided) / 39), Users: none, Unknown: p.Unknown}}}
 		decision := api.DecisionRecord{Options: []api.DecisionOptionSeen{option}}

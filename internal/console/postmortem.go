@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -191,7 +192,7 @@ func (v *visit) updatePostmortem() (err error) {
 	case "complete":
 		_, err = send(v, ops.Send(ops.CompleteAfterAction, api.AfterActionCompletion{Waive: value("waive")}, id))
 	default:
-		err = v.savePostmortemSection()
+		return problem("not_found", "A postmortem has no form "+strconv.Quote(api.Short(act))+".")
 	}
 	if p := correctable(err); p != nil {
 		return v.showPostmortem(incidentForm{cmp.Or(value("item"), act), v.r.PostForm, "Nothing was saved. " + explained(p)})

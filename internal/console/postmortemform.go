@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"net/url"
 	"reflect"
 	"slices"
@@ -160,22 +159,6 @@ func (v *visit) submitPostmortem() error {
 		return err
 	}
 	return v.goTo(next)
-}
-
-// savePostmortemSection saves some findings or the disclosure decision, and keeps the other answers.
-// Earlier releases had a form and an address for each section.
-func (v *visit) savePostmortemSection() error {
-	d, err := v.loadPostmortem()
-	if err != nil {
-		return err
-	}
-	if v.r.PostFormValue("disclosure") != "" {
-		v.r.PostForm.Set("until", v.r.PostFormValue("day"))
-		return d.saveDisclosure(v, v.r.PostForm)
-	}
-	form := d.savedValues()
-	maps.Copy(form, v.r.PostForm)
-	return d.saveFindings(v, form)
 }
 
 // saveFindings saves the findings that the form has changed.

@@ -75,7 +75,7 @@ func TestAProvisionalRatificationAndCallsLeftOutAreSaid(t *testing.T) {
 	c := silentFleet().Corrections[0]
 	c.Ratification = &api.Ratification{State: "pending", Approvals: 1, Provisional: true}
 	p := api.ChangePreview{ID: "c-38"}
-	p.Now.Reach = &api.Preview{Requests: new(int64(0)), Coverage: api.Coverage{Notes: []string{order.NoteRefusedFirst}}}
+	p.Now.Reach = &api.Preview{Requests: new(int64(0)), RefusedFirst: true}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections/c-38/preview": p}
 	says(t, a.page(t, "/corrections/c-38/ratify"), "Provisional")
 	says(t, a.page(t, "/corrections/c-38/lift"), "already refused")

@@ -89,7 +89,7 @@ func silentFleet() *api.Overview {
 		return api.Effect{Desired: 2, Enforcing: 1, Stale: 1, Points: []api.PointEffect{{Name: "gw-1", State: "synced"}, {Name: "gw-2", State: state}}}
 	}
 	one := func(id string, revision uint64, org, state string) api.Correction {
-		return api.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}, State: "active", Revision: revision, Effect: at(state),
+		return api.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}, State: "active", CurrentStatus: api.CorrectionStatus{Phase: api.PhaseEnforced}, Revision: revision, Effect: at(state),
 			Assessment: &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{{Code: api.DoubtGatewayUnconfirmed, Text: "Gateway gw-2 is disconnected."}}}}
 	}
 	return &api.Overview{Revision: 841, Points: []api.Point{
@@ -179,6 +179,7 @@ func TestRefusalsAMinute(t *testing.T) {
 func TestALiftedCorrectionShowsItsHits(t *testing.T) {
 	list := api.CorrectionList{Corrections: silentFleet().Corrections}
 	list.Corrections[0].State, list.Corrections[0].Hits = "lifted", &api.Hits{Calls: 7}
+	list.Corrections[0].CurrentStatus = api.CorrectionStatus{Phase: api.PhaseEnded, Lifted: true}
 	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "Lifted 7 Lifted")
 }
 

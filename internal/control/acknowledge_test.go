@@ -87,7 +87,7 @@ func TestWarnings(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", true)
-		b := order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: []string{"access", "stop", "capability.filter", "capability.pin", "use.declared"},
+		b := order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n",
 			Detectors: []string{"guard"}, Versions: map[string][]string{"sim-large": {"v1", "v2"}}, Revision: g.state().Revision, Head: g.state().Head}
 		data, err := json.Marshal(b)
 		must(t, err)
@@ -100,8 +100,8 @@ func TestWarnings(t *testing.T) {
 			`{"kind":"capability","params":{"pin":"v2"},"scope":{"models":["sim-large"]},"reason":"r"}`:                                                                                              "",
 			`{"kind":"capability","params":{"pin":"v3"},"scope":{"models":["sim-small"],"surfaces":["api"]},"reason":"r"}`:                                                                           "unknown_version params.pin",
 			`{"kind":"capability","params":{"filter":{"direction":"input","detector":"guard","action":"block"}},"scope":{"all":true},"reason":"r"}`:                                                  "",
-			`{"kind":"use","params":{"use_case":"cyber","basis":"inferred","detector":"guard"},"scope":{"all":true},"reason":"r"}`:                                                                   "not_enforced kind",
-			`{"kind":"capability","params":{"disable":["tools"]},"scope":{"all":true},"reason":"r"}`:                                                                                                 "not_enforced kind",
+			`{"kind":"use","params":{"use_case":"cyber","basis":"inferred","detector":"guard"},"scope":{"all":true},"reason":"r"}`:                                                                   "",
+			`{"kind":"capability","params":{"disable":["tools"]},"scope":{"all":true},"reason":"r"}`:                                                                                                 "",
 			`{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["forbidden"],"regexps":["a{1,9}"],"action":"block"}},"scope":{"all":true},"reason":"r"}`: "",
 		} {
 			var made api.Correction

@@ -8,7 +8,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/state"
 	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
@@ -174,24 +173,15 @@ func TestOverview_ListsADangerousSessionOnlyWithoutCases(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		for name, test := range map[string]struct {
-			isOff    bool
-			features []string
-			want     int
+			isOff bool
+			want  int
 		}{
-			"usually":           {false, []string{order.FeatureAgentSignals}, 0},
-			"default cases off": {true, []string{order.FeatureAgentSignals}, 1},
-			"an older gateway":  {false, nil, 1},
+			"usually":           {false, 0},
+			"default cases off": {true, 1},
 		} {
 			w := newWorld(t, func(c *core.Config) { c.NoDefaultCases = test.isOff })
 			g := w.gate("gw-1", true)
-			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: test.features})
 			g.reportSessions(order.SessionLink{Org: "acme", ID: "run-17", Matched: "git"})
-			testx.WaitFor(t, "the gateway's features are stored", func() bool {
-				return core.Read(w.c.Core, func(s *state.State) bool {
-					p, isKnown := s.Points["gw-1"]
-					return isKnown && slices.Equal(p.Features, test.features)
-				})
-			})
 			if items := w.waiting("agent"); len(items) != test.want {
 				t.Errorf("%s: %+v", name, items)
 			}

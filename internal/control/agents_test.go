@@ -43,7 +43,6 @@ func TestAgents_AddUpGatewaysAndSubsessions(t *testing.T) {
 		first := w.gate("gw-1", true)
 		first.recordsSessions(total("acme", "run-17", 1), total("globex", "run-17", 3), total("acme", derived, 0))
 		w.gate("gw-2", true).recordsSessions(total("acme", "run-17", 1), total("acme", "helper", 0))
-		w.gate("gw-older", true).recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-older", Total: 7} }, noTraffic)
 		first.reportSessions(
 			order.SessionLink{Org: "acme", ID: "run-17"},
 			order.SessionLink{Org: "acme", ID: "helper", Parent: "run-17"},
@@ -56,7 +55,7 @@ func TestAgents_AddUpGatewaysAndSubsessions(t *testing.T) {
 		if len(list.Agents) != 1 || describe(list.Agents[0]) != "run-17 30 4.5 [{bash 12 2 [] [] 0}]" {
 			t.Errorf("the list has %+v", list.Agents)
 		}
-		if len(list.Missing) != 1 || !strings.Contains(list.Missing[0].Why, "older version") {
+		if len(list.Missing) != 0 {
 			t.Errorf("the list lacks %+v", list.Missing)
 		}
 		var tree api.AgentTree
@@ -84,7 +83,7 @@ func TestAgents_OnlyRecordsKnowAFirstStep(t *testing.T) {
 func TestOverview_LeadsToADangerousSessionUntilItIsStopped(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		w := newWorld(t, nil)
+		w := newWorld(t, func(c *core.Config) { c.NoDefaultCases = true })
 		key := w.key(`{"org":"acme","attributes":["app=nightly-agent"]}`)
 		w.gate("gw-1", true).reportSessions(
 			order.SessionLink{Org: "acme", ID: "run-16", Key: key},
@@ -115,7 +114,7 @@ func TestOverview_LeadsToADangerousSessionUntilItIsStopped(t *testing.T) {
 func TestOverview_NamesTheRulesOfASessionWithoutACase(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		w := newWorld(t, nil)
+		w := newWorld(t, func(c *core.Config) { c.NoDefaultCases = true })
 		w.gate("gw-1", true).reportSessions(
 			order.SessionLink{Org: "acme", ID: "run-17", Matched: "cloud", Rule: "terraform destroy"},
 			order.SessionLink{Org: "acme", ID: "run-17", Matched: "sql", Rule: "DROP TABLE"},
@@ -135,7 +134,7 @@ func TestSpendLimit_SaysWhatDoesNotCount(t *testing.T) {
 		idle := w.key(`{"org":"acme"}`)
 		w.gate("gw-1", true).recorder(func(ask *order.RequestsAsk) *order.Requests {
 			rows := []order.UsageSum{{Name: agent, Outcomes: []int64{9}, Cost: 48, Priced: 9}}
-			return &order.Requests{Gateway: "gw-1", Until: ask.Until, Usage: &order.RecordedUsage{Rows: rows}}
+			return &order.Requests{Gateway: "gw-1", Usage: &order.RecordedUsage{Rows: rows}}
 		}, noTraffic)
 		for key, want := range map[string]string{
 			agent: "(nightly-agent) has already spent $48.00 in the last 24 hours. That does not count, so it can spend $40 more. To stop it now, run: andon block key=" + agent,

@@ -109,12 +109,12 @@ func TestNews_ACrashingGatewayPagesUntilItIsStable(t *testing.T) {
 			}
 		}
 		for boot, step := range []struct{ crashes, open int }{{0, 0}, {0, 0}, {0, 0}, {2, 0}, {3, 1}, {4, 1}, {1, 1}} {
-			w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: fmt.Sprint(boot), Crashes: step.crashes})
+			w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: fmt.Sprint(boot), Crashes: step.crashes})
 			expectOpen(step.open)
 		}
 		w.restart()
 		expectOpen(1)
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "stable"})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "stable"})
 		expectOpen(0)
 		if pager.PagerDuty.CountWakeUps() != wakeUpsBefore+1 {
 			t.Errorf("the crashes should wake someone once: %s", pager.PagerDuty.String())

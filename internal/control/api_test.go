@@ -389,7 +389,7 @@ func TestExplain(t *testing.T) {
 		answers := map[string]gateways{} // by request
 		for _, name := range []string{"gw-1", "gw-2", "gw-3"} {
 			g := w.gate(name, true)
-			g.beatWith(order.Beat{Gateway: name, Boot: "r-0000000" + name[3:] + "-", Nonce: "n", Revision: g.revision(), Head: g.state().Head})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "r-0000000" + name[3:] + "-", Nonce: "n", Revision: g.revision(), Head: g.state().Head})
 			_, err := g.bus.Subscribe(order.SubjectExplain, func(m bus.Msg) {
 				var q order.ExplainRequest
 				if err := json.Unmarshal(m.Data, &q); err != nil || !q.All {

@@ -42,7 +42,7 @@ func TestOverview_ListsAMonitorWhileItsClassifierFails(t *testing.T) {
 			{Name: "guard", Scored: 50, Failed: 3, Error: "connection refused"},
 			{Name: "guard", Scored: 51, Failed: 3},
 		} {
-			g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Monitors: []order.Monitor{monitor}})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Monitors: []order.Monitor{monitor}})
 			isListed := w.needsAttention("Monitor guard cannot flag anything on gw-1")
 			if isListed != (monitor.Error != "") {
 				t.Errorf("%+v is listed: %t", monitor, isListed)

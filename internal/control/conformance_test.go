@@ -20,8 +20,8 @@ const startCheck = `{"url":"http://localhost:4000/v1"}`
 
 // serveCheckModel makes a gateway report the model of conformance checks.
 func (g *gate) serveCheckModel() {
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
-		Models: []string{conformance.Model}, Knows: &order.Knows{Requests: true}})
+	g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
+		Models: []string{conformance.Model}, Knows: &order.Knows{}})
 }
 
 func allTestsPassed() string {

@@ -127,7 +127,7 @@ func (w *world) connect(gateways int, models []string) (connected []*gate) {
 	var answers sync.Map // by question: they are the same for all, so that the gateways cost little
 	var beat order.Beat
 	w.c.View(func(s *state.State) {
-		beat = order.Beat{Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true, Previews: true}}
+		beat = order.Beat{Protocol: order.Protocol, Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: models, Version: "test", Knows: &order.Knows{Identity: "keys"}}
 		beat.Lists = map[string]order.ListHeld{}
 		for name, l := range s.Lists {
 			beat.Lists[name] = order.ListHeld{Digest: l.Digest}

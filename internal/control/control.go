@@ -107,7 +107,6 @@ func (c *Control) connect() {
 	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
 	c.Hooks = core.Hooks{
 		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
-		Writing: c.holds.RejectBeforeLoosening,
 		Issue: func(s *state.State, o *order.Order, durable time.Time) {
 			c.fleet.TrackOrder(s, o, durable)
 			c.fleet.Publish(s, o)

@@ -368,7 +368,7 @@ func (g *gate) revision() uint64 { return g.state().Revision }
 func (g *gate) beat() order.Lease {
 	g.w.t.Helper()
 	g.mu.Lock()
-	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Models: []string{"sim-large", "sim-small"}, Version: "test"}
+	b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Models: []string{"sim-large", "sim-small"}, Version: "test"}
 	g.mu.Unlock()
 	return g.beatWith(b)
 }
@@ -392,12 +392,12 @@ func (g *gate) sync() {
 	g.w.t.Helper()
 	ctx, cancel := context.WithTimeout(g.w.t.Context(), 30*time.Second)
 	defer cancel()
-	data, err := g.bus.Request(ctx, order.SubjectSync, nil)
+	data, err := g.bus.Request(ctx, order.SubjectSync, []byte(`{}`))
 	must(g.w.t, err)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	data, _ = order.CutCheckpoint(data)
-	must(g.w.t, g.f.Resync(data))
+	must(g.w.t, resync(g.f, data))
 }
 
 func (g *gate) next() order.Step {

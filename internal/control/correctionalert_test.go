@@ -63,7 +63,7 @@ func TestFailover_OutlastsRestartsAndSparesOlderGateways(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := timed(t)
 		beat := func(name string, failovers ...order.Failover) order.Lease {
-			return w.c.fleet.Heartbeat(order.Beat{Gateway: name, Models: []string{"a", "b"}, Failovers: failovers, Knows: &order.Knows{Failover: failovers != nil}})
+			return w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: name, Models: []string{"a", "b"}, Failovers: failovers, Knows: &order.Knows{Failover: failovers != nil}})
 		}
 		expectOpen := func(want int) {
 			t.Helper()

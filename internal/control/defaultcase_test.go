@@ -52,7 +52,6 @@ func TestDefaultCases(t *testing.T) {
 		counted, other := secretSignal, secretSignal
 		counted.Org, counted.Key, other.Source = "globex", "k-2", "monitor:toxicity"
 		w.receiveSignals(1, counted, other, secretSignal, secretSignal,
-			order.GatewaySignal{Type: "traffic.unusual", Source: "traffic", Key: "k-9", Data: map[string]string{"by": "key"}}, // from an older gateway
 			order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Org: strings.Repeat("odd\n", 99), Request: "r-2", Data: map[string]string{"callers": "10"}},
 			order.GatewaySignal{Type: "model.changed", Source: "configuration", Model: "sim-large", Data: map[string]string{"from": "v1", "to": "v2"}})
 		if k := w.awaitDefaultCase("t-1", "(aws)", "andon requests list r-1"); k.Count != 2 {
@@ -123,7 +122,7 @@ func TestDefaultCaseStartsFromItsRequest(t *testing.T) {
 			asks <- *q
 			return &order.Traits{Gateway: g.name}
 		})
-		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Requests: true, Related: true}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{}})
 		w.receiveSignals(1, order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Key: "k-1", Request: "r-1", Data: map[string]string{"callers": "10"}})
 		w.awaitDefaultCase("t-1", "10 callers", "andon requests related r-1")
 		w.do("POST", apiRoot+"/requests/like", `{"like":"t-1"}`, nil)

@@ -45,12 +45,11 @@ func TestAnExceptionLeavesTheRestInForce(t *testing.T) {
 		if c := p.Command; c.Outcome != core.WouldWait || c.Approvals != 1 || len(p.Changes) != 1 || !strings.HasSuffix(p.Changes[0].Then, "; requests are served again for org acme") {
 			t.Errorf("%s", jsonText(p))
 		}
-		// Gateways of the first release can read exceptions by one dimension.
 		spare(`{"orgs":["acme"]}`)
-		if c := spare(`{"orgs":["globex"]}`); !slices.Equal(c.Except.Orgs, []string{"acme", "globex"}) || c.Except.Or != nil || c.Needs != nil {
+		if c := spare(`{"orgs":["globex"]}`); !slices.Equal(c.Except.Orgs, []string{"acme", "globex"}) || c.Except.Or != nil {
 			t.Errorf("%s", jsonText(c))
 		}
-		if c := spare(`{"orgs":["initech"],"tiers":["gold"]}`); len(c.Except.Or) != 1 || !slices.Contains(c.Needs, "except.or") {
+		if c := spare(`{"orgs":["initech"],"tiers":["gold"]}`); len(c.Except.Or) != 1 {
 			t.Errorf("%s", jsonText(c))
 		}
 		if v := w.get("c-1"); v.State != "active" || v.History[len(v.History)-1].Action != "excepted" {

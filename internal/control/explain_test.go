@@ -18,7 +18,7 @@ func TestACallerIsExplained(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", true)
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Knows: &order.Knows{Identity: "keys", Surface: "api"},
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Knows: &order.Knows{Identity: "keys", Surface: "api"},
 			Names: []order.ModelNames{{Name: "large", Fallback: "small"}, {Name: "small"}}})
 		w.key(`{"org":"acme","user":"mallory","tier":"free","attributes":["app=reader"]}`)
 		w.key(`{"org":"acme","tier":"gold"}`)
@@ -94,7 +94,7 @@ func TestAFallbackAnswersAnExplainedCaller(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", true)
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Names: []order.ModelNames{{Name: "large", Fallback: "small"}, {Name: "small"}}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Names: []order.ModelNames{{Name: "large", Fallback: "small"}, {Name: "small"}}})
 		w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"]},"reason":"r"}`)
 		large := func(who string) api.ExplainedModel {
 			var e api.Explanation
@@ -123,7 +123,7 @@ func TestAnExplanationNamesABlockThatMayReachByALink(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large"}})
+		w.gate("gw-1", true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large"}})
 		w.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)
 		w.key(`{"org":"globex","user":"eve","attributes":["device=d-1"]}`)
 		w.key(`{"org":"globex","user":"eve"}`)

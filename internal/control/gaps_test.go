@@ -32,7 +32,7 @@ func newLongLeaseWorld(t *testing.T) *world {
 func (g *gate) beatAs(mode string, endpoints ...order.Endpoint) {
 	g.w.t.Helper()
 	g.mu.Lock()
-	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head,
+	b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head,
 		Models: []string{"big"}, Names: []order.ModelNames{{Name: "big"}}, Mode: mode, Endpoints: endpoints}
 	g.mu.Unlock()
 	g.beatWith(b.Withhold())
@@ -160,8 +160,8 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 		w := newLongLeaseWorld(t)
 		g := w.gate("gw-1", true)
 		g.recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-1", Total: 9} }, noTraffic)
-		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
-			Models: []string{"big", conformance.Model}, Knows: &order.Knows{Requests: true}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
+			Models: []string{"big", conformance.Model}, Knows: &order.Knows{}})
 		w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
 		for level, missing := range [][]order.Capability{{order.CanRefuse}, {order.CanEndStreams}, nil} {
 			outcome := api.ConformanceOutcome{Tests: conformance.Tests()}
@@ -240,7 +240,7 @@ func TestGaps_ServedRequestsAreNotHits(t *testing.T) {
 		w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
 		w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, `{"kind"`, `{"mode":"shadow","kind"`, 1), nil)
 		report := func(mode string, hits map[string]order.Hits) {
-			g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Mode: mode, Started: time.Now().Add(-time.Hour), Hits: hits}.Withhold())
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Mode: mode, Started: time.Now().Add(-time.Hour), Hits: hits}.Withhold())
 		}
 		report(order.ModeObserve, map[string]order.Hits{"c-1": {Calls: 3, Users: 1, LastMinute: new(int64(3))}, "c-2": {Calls: 2}})
 		if h := w.get("c-1").Hits; h.Calls != 0 || h.Users != 0 || *h.LastMinute != 0 || h.Observed != 3 {

@@ -28,8 +28,7 @@ func TestGatewayReport(t *testing.T) {
 			}
 			return &order.Requests{Gateway: "gw-1", Report: r}
 		}, noTraffic)
-		w.gate("gw-previous", true).recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-previous"} }, noTraffic)
-		w.gate("gw-first", true)
+		w.gate("gw-2", true).recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-2"} }, noTraffic)
 
 		var r api.GatewayReport
 		w.ok(200, "GET", "/points/gw-1/report", "", &r)
@@ -37,15 +36,13 @@ func TestGatewayReport(t *testing.T) {
 			len(r.UnknownRoutes[0].Name) > 210 || time.Since(r.Since).Round(time.Hour) != 24*time.Hour {
 			t.Errorf("%+v", r)
 		}
-		for _, name := range []string{"gw-previous", "gw-first"} {
-			w.bad(409, "no_report", "GET", "/points/"+name+"/report", "")
-		}
+		w.bad(409, "no_report", "GET", "/points/gw-2/report", "")
 		w.bad(404, "not_found", "GET", "/points/gw-9/report", "")
 		w.bad(400, "invalid_query", "GET", "/points/gw-1/report?since=2999-01-01T00:00:00Z", "")
 
 		browser := w.visit()
 		for path, want := range map[string]string{
-			"/gateways/gw-1": `href="/gateways/gw-1/report"`, "/gateways/gw-1/report": "POST /&lt;script&gt;", "/gateways/gw-previous/report": "older version",
+			"/gateways/gw-1": `href="/gateways/gw-1/report"`, "/gateways/gw-1/report": "POST /&lt;script&gt;",
 		} {
 			resp, err := browser.Get("http://" + w.c.Addr() + path)
 			must(t, err)

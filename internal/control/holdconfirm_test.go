@@ -25,7 +25,7 @@ type holdingGate struct {
 	releases chan order.Release
 }
 
-func (w *world) startHoldingGate(features ...string) *holdingGate {
+func (w *world) startHoldingGate() *holdingGate {
 	g := &holdingGate{w.gate("gw-1", true), make(chan order.Release, 1000)}
 	_, err := g.bus.Subscribe(order.SubjectRelease, func(m bus.Msg) {
 		if r, err := order.OpenRelease(m.Data, order.Trust{Control: []order.PublicKey{w.signer.Public()}}); err == nil {
@@ -33,7 +33,7 @@ func (w *world) startHoldingGate(features ...string) *holdingGate {
 		}
 	})
 	must(w.t, err)
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Version: "test", Features: features})
+	g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Version: "test"})
 	return g
 }
 
@@ -104,7 +104,7 @@ func TestHolds_DecisionIsRepeatedByTheNextLeader(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
 		w.ok(204, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
 		g.expectRelease(h, false)
@@ -136,7 +136,7 @@ func TestHolds_EndWithoutADecisionClosesTheAlert(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
 		w.eventually(func() bool { return len(w.entriesOf(entry.TypeHoldAlert)) == 1 })
 		g.end(h, order.HoldTimedOut)
@@ -151,7 +151,7 @@ func TestHolds_DecisionForAKilledGatewayIsNeverConfirmed(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := timed(t)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
 		w.ok(204, "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`, nil)
 		w.clock.advance(61 * time.Minute)
@@ -166,7 +166,7 @@ func TestHolds_LiftAllowsOnlyWhatItNames(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		for i, c := range []struct {
 			members       string
 			first, second bool
@@ -192,7 +192,7 @@ func TestHolds_LiftThatNeedsApprovalAllowsNothingBeforeIt(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		tokens := w.rules([]authority.Rule{{Name: "two", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour}}, nil)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		id := w.create(`{` + holdFilter + `}`).ID
 		shown := g.hold("r-1", id)
 		act := w.asked(w.token, "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
@@ -215,7 +215,7 @@ func TestHolds_NobodyAllowsWhatTheyCannotRead(t *testing.T) {
 		w := newWorld(t, nil)
 		_, outsider := w.outsider("cora", "responder")
 		w.ok(201, "POST", "/incidents", `{"title":"for the few","marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)
-		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		g := w.startHoldingGate()
 		id := w.create(`{` + holdFilter + `,"incident":"i-1"}`).ID
 		h := g.hold("r-1", id)
 		var list api.HoldList
@@ -227,57 +227,5 @@ func TestHolds_NobodyAllowsWhatTheyCannotRead(t *testing.T) {
 		w.fails("forbidden", outsider, "POST", "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
 		w.good(outsider, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
 		g.expectRelease(h, false)
-	})
-}
-
-func TestHolds_OlderGatewayGetsTheRejectionFirst(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := newWorld(t, nil)
-		g := w.startHoldingGate()
-		seen := make(chan string, 1000) // One subscription keeps the order of the messages.
-		_, err := g.bus.Subscribe("andon.*", func(m bus.Msg) {
-			if m.Subject == order.SubjectOrder || m.Subject == order.SubjectRelease {
-				seen <- m.Subject
-			}
-		})
-		must(t, err)
-		must(t, g.bus.Flush(t.Context()))
-		for change, body := range map[string]string{"lift": `{"reason":"r"}`, "share": `{"reason":"r","share":0.5}`, "except": `{"reason":"r","except":{"orgs":["acme"]}}`} {
-			id := w.create(`{` + strings.Replace(holdFilter, "drop table", change, 1) + `}`).ID
-			h := g.hold("r-"+change, id)
-			must(t, w.bus.Flush(t.Context()))
-			w.eventually(func() bool { return len(seen) > 0 && <-seen == order.SubjectOrder })
-			w.ok(200, "POST", "/corrections/"+id+"/"+change, body, nil)
-			if first := <-seen; first != order.SubjectRelease {
-				t.Fatalf("%s: the gateway first got %s", change, first)
-			}
-			for <-seen != order.SubjectOrder {
-			}
-			g.expectRelease(h, false)
-			g.end(h, "") // It has missed the rejection.
-			alerts := w.awaitHoldEnded(h, order.HoldEscaped)
-			if len(alerts) == 0 || !alerts[len(alerts)-1].Alarm {
-				t.Errorf("%s: %+v", change, alerts)
-			}
-		}
-	})
-}
-
-func TestHolds_OlderGatewayGetsTheRejectionBeforeTheExpiry(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := timed(t)
-		g := w.startHoldingGate()
-		_, err := g.bus.Subscribe(order.SubjectExplain, func(m bus.Msg) { m.Respond([]byte(`{"gateway":"gw-1"}`)) })
-		must(t, err)
-		id := w.create(`{` + holdFilter + `,"for":"5s"}`).ID
-		h := g.hold("r-1", id)
-		w.clock.advance(4 * time.Second)
-		g.expectRelease(h, false)
-		w.eventually(func() bool { return w.holdStatus(h).Outcome == order.HoldFilterEnded })
-		if w.get(id).CurrentStatus.Ended() {
-			t.Error("the filter has expired already")
-		}
 	})
 }

@@ -168,15 +168,15 @@ func TestAlertsOfPrometheusEnd(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		send := func(path, times string) {
-			w.ok(200, "POST", "/signals/alertmanager/api/"+path+"/alerts", `[{"labels":{"alertname":"Direct"},`+times+`}]`, nil)
+		send := func(times string) {
+			w.ok(200, "POST", "/signals/alertmanager/api/v2/alerts", `[{"labels":{"alertname":"Direct"},`+times+`}]`, nil)
 		}
-		send("v2", `"startsAt":"2026-01-01T12:00:00Z","endsAt":"2099-01-01T00:00:00Z"`)
+		send(`"startsAt":"2026-01-01T12:00:00Z","endsAt":"2099-01-01T00:00:00Z"`)
 		if all := w.allSignals(); len(all) != 1 || all[0].EndedAt.Year() != 2099 {
 			t.Fatalf("%s", jsonText(all))
 		}
-		send("v1", `"endsAt":"2026-01-01T12:05:00Z"`)
-		send("v2", `"startsAt":"2026-01-01T13:00:00Z"`)
+		send(`"endsAt":"2026-01-01T12:05:00Z"`)
+		send(`"startsAt":"2026-01-01T13:00:00Z"`)
 		if all := w.allSignals(); len(all) != 2 || !all[0].EndedAt.IsZero() || all[1].EndedAt.Year() != 2026 {
 			t.Errorf("%s", jsonText(all))
 		}
@@ -317,7 +317,7 @@ func TestEveryRouteForSignalsNamesABodyThatIsTooLarge(t *testing.T) {
 				t.Errorf("%s: %d %s", rt.Path(), resp.StatusCode, got)
 			}
 		}
-		if routes < 9 {
+		if routes < 8 {
 			t.Errorf("only %d routes", routes)
 		}
 	})

@@ -158,7 +158,6 @@ func TestBasicAuthentication_OnlyForAlerts(t *testing.T) {
 			want                               int
 		}{
 			{"POST", alertsRoute, alerts, w.token, "", 200},
-			{"POST", "/signals/alertmanager/api/v1/alerts", alerts, w.token, "", 200},
 			{"POST", "/signals/alertmanager", `{"alerts":[]}`, w.token, "", 200},
 			{"POST", alertsRoute, alerts, "op_wrong", "", 401},
 			{"POST", alertsRoute, alerts, w.token, "cross-site", 403},

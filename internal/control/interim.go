@@ -173,7 +173,7 @@ func (in *Interim) settle(ctx context.Context, before uint64) {
 func (in *Interim) onSync(m bus.Msg) {
 	defer m.Decline()
 	var q order.SyncRequest
-	if json.Unmarshal(m.Data, &q) != nil || q.Holds == nil {
+	if json.Unmarshal(m.Data, &q) != nil {
 		return
 	}
 	in.BetweenCommands(func(*state.State) {
@@ -194,7 +194,7 @@ func (in *Interim) continueFrom(q order.SyncRequest) {
 		in.lost = true
 	case state.Current:
 		if !in.isChained() {
-			in.skim.Continue(*q.Holds, q.IssuedAt)
+			in.skim.Continue(q.Holds, q.IssuedAt)
 			close(in.chained)
 		}
 	}

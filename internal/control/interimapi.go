@@ -44,7 +44,7 @@ func writeUnavailable(w http.ResponseWriter, r *http.Request, detail string) {
 		http.Error(w, detail, p.Status)
 		return
 	}
-	w.Header().Set("Content-Type", "application/problem+json")
+	api.SetProblemHeaders(w.Header())
 	w.WriteHeader(p.Status)
 	json.MarshalWrite(w, p)
 }

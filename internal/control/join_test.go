@@ -316,7 +316,7 @@ func TestNobodySpeaksForAnother(t *testing.T) {
 		must(t, err)
 		t.Cleanup(plain.Close)
 		beat := func(b *bus.Bus, name string) bool {
-			data, err := json.Marshal(order.Beat{Gateway: name, Boot: "b", Nonce: "n"})
+			data, err := json.Marshal(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "b", Nonce: "n"})
 			must(t, err)
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()

@@ -40,7 +40,7 @@ func (j *joiners) awaitRecords(t *testing.T) {
 func (j *joiners) startPod(name string) credential.Grant {
 	j.t.Helper()
 	grant, _ := j.join(credential.Token{Gateway: name, Secret: testJoinSecret})
-	j.c.fleet.Heartbeat(order.Beat{Gateway: name, Boot: grant.Credential})
+	j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: grant.Credential})
 	return grant
 }
 
@@ -66,7 +66,7 @@ func TestJoinSecret_Names(t *testing.T) {
 		j := newSecretJoiners(t)
 		j.join(j.make("one-time", ""))
 		j.make("promised", "")
-		j.c.fleet.Heartbeat(order.Beat{Gateway: "shared", Boot: "b"})
+		j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "shared", Boot: "b"})
 		first := j.startPod("pod")
 		j.refusePod("pod", 409, "point_live")
 
@@ -94,7 +94,7 @@ func TestJoinSecret_VanishedGateway(t *testing.T) {
 		j := newSecretJoiners(t)
 		grant := j.startPod("pod")
 		j.join(j.make("machine", ""))
-		j.c.fleet.Heartbeat(order.Beat{Gateway: "machine", Boot: "b"})
+		j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "machine", Boot: "b"})
 		expectAfter := func(d time.Duration, want string) {
 			t.Helper()
 			j.clock.advance(d)
@@ -137,7 +137,7 @@ func TestJoinSecret_OnlyAPodThatRefusesRequestsLeavesByItself(t *testing.T) {
 		j := newSecretJoiners(t)
 		for name, onStale := range map[string]string{"refusing": "refuse", "holding": "hold", "older": "", "observing": "refuse"} {
 			j.join(credential.Token{Gateway: name, Secret: testJoinSecret})
-			beat := order.Beat{Gateway: name, Boot: "b", Models: []string{"m-1", "m-2"}, Names: []order.ModelNames{{Name: "m-1", OnStale: "refuse"}, {Name: "m-2", OnStale: onStale}}}
+			beat := order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "b", Models: []string{"m-1", "m-2"}, Names: []order.ModelNames{{Name: "m-1", OnStale: "refuse"}, {Name: "m-2", OnStale: onStale}}}
 			if name == "observing" {
 				beat.Mode = order.ModeObserve
 			}
@@ -167,7 +167,7 @@ func TestJoinSecret_ARestartCancelsAnUnrecordedDeparture(t *testing.T) {
 				t.Fatal("a full ledger has recorded the departure of", name)
 			}
 		}
-		j.c.fleet.Heartbeat(order.Beat{Gateway: "restarted", Boot: "second"})
+		j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "restarted", Boot: "second"})
 
 		j.log.set(nil)
 		testx.WaitFor(t, "the pod that stays away has left", func() bool {

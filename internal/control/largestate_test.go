@@ -10,7 +10,6 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/netx"
@@ -54,7 +53,7 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		syncAsOld := func(timeout time.Duration) (*nats.Msg, error) {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
-			return old.RequestWithContext(ctx, order.SubjectSync, nil)
+			return old.RequestWithContext(ctx, order.SubjectSync, []byte(`{}`))
 		}
 
 		w.create(stopLarge)
@@ -71,7 +70,7 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 			<-heard
 		}
 		w.create(string(large))
-		ask, err := json.Marshal(order.SyncRequest{Features: correction.KnownNeeds()})
+		ask, err := json.Marshal(order.SyncRequest{Protocol: order.Protocol})
 		must(t, err)
 		answer, err := gw.Request(t.Context(), order.SubjectSync, ask)
 		if err != nil || len(answer) < 1<<20 {
@@ -80,7 +79,7 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		f, err := order.OpenFollower(t.TempDir(), order.Trust{Control: []order.PublicKey{w.signer.Public()}})
 		must(t, err)
 		signed, _ := order.CutCheckpoint(answer)
-		must(t, f.Resync(signed))
+		must(t, resync(f, signed))
 		if n := len(f.State().Corrections); n != 2 {
 			t.Errorf("%d corrections", n)
 		}

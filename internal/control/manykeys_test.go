@@ -137,7 +137,7 @@ func BenchmarkLargePolicy(b *testing.B) {
 			run("overview", func() { w.ok(200, "GET", "/overview", "", nil) })
 			run("whole policy", func() {
 				w.key(`{"org":"acme"}`)
-				_, _, err := w.c.fleet.SignedState(correction.KnownNeeds())
+				_, _, err := w.c.fleet.SignedState()
 				must(b, err)
 			})
 		})

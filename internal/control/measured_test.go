@@ -86,7 +86,7 @@ func TestReadiness_GatewayReportsANewVersion(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", true)
 		serve := func(version string) (v api.PlanVersion) {
-			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"},
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"},
 				Names: []order.ModelNames{{Name: "sim-large", Current: version}}})
 			w.said(w.token, "/plan", &v)
 			return v

@@ -188,9 +188,9 @@ func TestModel(t *testing.T) {
 			},
 			"restart": func(*rapid.T) { c = start() },
 			"resync": func(t *rapid.T) {
-				signed, _, err := c.fleet.SignedState(correction.KnownNeeds())
+				signed, _, err := c.fleet.SignedState()
 				if err == nil {
-					err = follower.Resync(signed)
+					err = resync(follower, signed)
 				}
 				if err != nil {
 					t.Fatal(err)

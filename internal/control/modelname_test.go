@@ -22,7 +22,7 @@ import (
 // beatNames sends a heartbeat of a gateway that serves big under several names.
 func (g *gate) beatNames(names ...order.ModelNames) {
 	g.w.t.Helper()
-	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Names: names}
+	b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Names: names}
 	for _, n := range names {
 		b.Models = append(b.Models, n.Name)
 	}
@@ -223,7 +223,7 @@ func TestAVersionIsNamedAsGatewaysKnowIt(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, func(c *core.Config) { c.Models = nil })
 		g := w.gate("gw-1", true)
-		b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Models: []string{"any", "big", "mid"},
+		b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Models: []string{"any", "big", "mid"},
 			Versions: map[string][]string{"big": {"big-2026-11-01", "big-2026-10-01"}},
 			Names: []order.ModelNames{{Name: "big", Current: "big-2026-11-01", Aliases: []string{"best"}, Versions: map[string]string{"big-2026-11-01": "big-2026-11-01", "big-2026-10-01": "big-2026-10-01"}},
 				{Name: "mid"}, {Name: "any", Others: true}}}

@@ -57,7 +57,7 @@ func TestEffectWaitsForTheList(t *testing.T) {
 		says := func(h map[string]order.ListHeld, state, point string) api.Correction {
 			t.Helper()
 			s := g.state()
-			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: []string{"sim-large", "sim-small"}, Version: "test", Lists: h})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: []string{"sim-large", "sim-small"}, Version: "test", Lists: h})
 			got := w.get(one.ID)
 			if p := got.Effect.Points[0]; p.State != state || (state == registry.PointSent) != (p.Error != "") || (state == registry.PointSynced) != (got.TimeToEffect != nil) {
 				t.Errorf("%+v %v", p, got.TimeToEffect)

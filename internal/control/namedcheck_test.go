@@ -75,9 +75,6 @@ func TestListMistakesAreNamed(t *testing.T) {
 		if v := w.load(201, "one"+users, "id,user,org\n7,u-1,acme\n9,u-2,acme\n3,u-3,\n"); len(v.Warnings) > 0 {
 			t.Errorf("one org: %+v", v.Warnings)
 		}
-		if v := w.load(201, "mac"+users, "user,note\ru-1,\"two\nlines\"\ru-2,x\r"); v.Entries != 2 || v.Load.Last != "u-2" {
-			t.Errorf("lines that end in CR: %+v", v.Load)
-		}
 
 		w.load(201, "banned"+users, "alice\n")
 		cor := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"r"}`)

@@ -49,7 +49,7 @@ func (w *world) expectOutageCase(id, state, command string) {
 func (w *world) reportFailover() {
 	w.t.Helper()
 	failover := order.Failover{Model: "sim-large", Fallback: "sim-small", Cause: order.CauseFailing}
-	w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"},
+	w.gate("gw-1", true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"},
 		Failovers: []order.Failover{failover}, Knows: &order.Knows{Failover: true}})
 }
 

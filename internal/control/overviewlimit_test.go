@@ -81,7 +81,7 @@ func TestAShortOverviewNamesEachModelOnce(t *testing.T) {
 		w := newLongLeaseWorld(t)
 		served := []string{"sim-large", "sim-small"}
 		for i, models := range [][]string{served[:1], served, served} {
-			w.c.fleet.Heartbeat(order.Beat{Gateway: fmt.Sprint("gw-", i+1), Models: models})
+			w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: fmt.Sprint("gw-", i+1), Models: models})
 		}
 		for _, step := range []struct{ query, want string }{
 			{"?brief=true&limit=5", "[[sim-large] [sim-small] []]"},

@@ -16,7 +16,7 @@ func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", false)
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 			Models: []string{"sim-large", "sim-small"}, Version: "test", Versions: map[string][]string{"sim-large": {"v1", "v2"}}})
 		pin := func(version, more string) string {
 			return `{"kind":"capability","params":{"pin":"` + version + `"},"scope":{"models":["sim-large"]` + more + `},"reason":"r"}`
@@ -58,7 +58,7 @@ func TestAPinToThePreviousVersion(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", false)
 		serve := func(versions ...string) {
-			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 				Models: []string{"sim-large"}, Version: "test", Versions: map[string][]string{"sim-large": versions}})
 		}
 		const body = `{"kind":"capability","params":{"pin":"previous"},"scope":{"models":["sim-large"]},"reason":"r"}`

@@ -17,7 +17,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
-	"andon/order"
 	"andon/plan"
 	"andon/playbook"
 )
@@ -297,30 +296,6 @@ func TestRunsThatAreRefused(t *testing.T) {
 		}
 		w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"globex"},"reason":"r"}`, nil)
 		w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"r","again":true}`, nil)
-	})
-}
-
-// TestAPlaybookThatCannotBeEnforced checks that the refusal names the step, the correction,
-// what is missing and where.
-func TestAPlaybookThatCannotBeEnforced(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := playWorld(t, book)
-		g := w.gate("gw-old", true)
-		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Models: []string{"sim-large"}, Features: []string{"access", "rate"}})
-		p := w.bad(422, "not_enforceable", "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"r"}`)
-		if p.Field != "steps[4].correction" || !strings.Contains(p.Detail, `step "stop"`) || !strings.Contains(p.Detail, "gw-old lacks stop") {
-			t.Errorf("%+v", p)
-		}
-		p = w.bad(422, "not_enforceable", "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"r"}`)
-		if p.Field != "stop_gap.corrections[1]" || w.revision() != 0 {
-			t.Errorf("%+v", p)
-		}
-		var v api.PlaybookView
-		w.ok(200, "GET", "/playbooks/leak", "", &v)
-		if !playbook.Broken(v.Faults) {
-			t.Errorf("%+v", v.Faults)
-		}
 	})
 }
 

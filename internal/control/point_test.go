@@ -152,7 +152,7 @@ func TestAGatewayAheadOfControlRaisesAnAlarm(t *testing.T) {
 		if p := w.points()["gw-1"]; p.Foreign {
 			t.Errorf("%+v", p)
 		}
-		l := g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "x", Revision: 7, Head: order.Hash{7}})
+		l := g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "x", Revision: 7, Head: order.Hash{7}})
 		if l.Revision != 1 {
 			t.Fatalf("%+v", l)
 		}
@@ -161,7 +161,7 @@ func TestAGatewayAheadOfControlRaisesAnAlarm(t *testing.T) {
 			t.Fatalf("%+v", p)
 		}
 		// The same revision with another history is refused, too.
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-2", Nonce: "x", Revision: 1, Head: order.Hash{7}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-2", Nonce: "x", Revision: 1, Head: order.Hash{7}})
 		if p := w.points()["gw-1"]; p.State != registry.PointRefused {
 			t.Fatalf("%+v", p)
 		}
@@ -177,7 +177,7 @@ func TestTwoGatewaysOfOneName(t *testing.T) {
 		w := frozen(t)
 		g := w.gate("gw-1", false)
 		beat := func(boot string) {
-			g.beatWith(order.Beat{Gateway: "gw-1", Boot: boot, Nonce: "n", Revision: g.revision(), Head: g.state().Head})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: boot, Nonce: "n", Revision: g.revision(), Head: g.state().Head})
 		}
 		beat("boot-2")
 		if p := w.points()["gw-1"]; p.State != registry.PointSynced {
@@ -205,7 +205,7 @@ func TestABeatOvertakenByAnAcknowledgement(t *testing.T) {
 		events, _ := w.watch("")
 		w.create(stopLarge)
 		until(t, events, "ack", func(e sse) bool { return strings.Contains(e.data, order.PhaseEnforcing) })
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n"})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n"})
 		if p := w.points()["gw-1"]; p.State != registry.PointSynced || p.Revision != 1 || strings.Contains(w.logs.String(), "ALARM") {
 			t.Fatalf("%+v", p)
 		}

@@ -12,7 +12,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
@@ -146,42 +145,14 @@ func TestACorrectionShowsItsHits(t *testing.T) {
 		w.create(stopLarge)
 		for i, name := range []string{"gw-1", "gw-2"} {
 			g := w.gate(name, true)
-			g.beatWith(order.Beat{Gateway: name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Shadows: map[string]int64{"c-1": int64(i + 3)},
-				Hits: map[string]order.Hits{"c-2": {Calls: 10, Users: int64(i), Last: last.Add(time.Duration(i) * time.Minute)}}, Started: last.Add(time.Duration(-i) * time.Hour)})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head,
+				Hits: map[string]order.Hits{"c-1": {Calls: int64(i + 3)}, "c-2": {Calls: 10, Users: int64(i), Last: last.Add(time.Duration(i) * time.Minute)}}, Started: last.Add(time.Duration(-i) * time.Hour)})
 		}
 		if v := w.get("c-1"); v.Counted == nil || *v.Counted != 7 {
 			t.Errorf("%s", jsonText(v))
 		}
 		if v := w.get("c-2"); v.Counted != nil || v.Hits == nil || *v.Hits != (api.Hits{Calls: 20, Users: 1, Last: last.Add(time.Minute), Since: last, Unheard: 2}) {
 			t.Errorf("%s", jsonText(v))
-		}
-	})
-}
-
-// A gateway does not answer a question with a member that it does not know.
-func TestGatewaysAreAskedWithoutWhatOrdersLeaveOut(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := newLongLeaseWorld(t)
-		g := w.gate("gw-1", true)
-		questions := make(chan string, 2)
-		_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
-			questions <- string(m.Data)
-			m.Respond(encoded(order.Preview{Gateway: g.name}))
-		})
-		must(t, err)
-		must(t, g.bus.Flush(t.Context()))
-		ask := func(cor correction.Correction) string {
-			_, err := w.c.preview.Preview(t.Context(), &cor)
-			must(t, err)
-			testx.WaitFor(t, "the gateway is asked", func() bool { return len(questions) > 0 })
-			return <-questions
-		}
-		plain := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "r"}
-		full := plain
-		full.Ticket, full.PseudonymKey, full.Needs = "https://tickets.example/7", "k-1", correction.KnownNeeds()
-		if got, want := ask(full), ask(plain); got != want {
-			t.Errorf("gateways are asked %s, want %s", got, want)
 		}
 	})
 }

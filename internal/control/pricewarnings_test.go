@@ -19,8 +19,8 @@ func TestSpendLimit_WarnsOfUnpricedOptionsAndPricesPerToken(t *testing.T) {
 			{Name: "painter", Price: &order.Price{InputPerM: 5, OutputPerM: 40, ImageOutputPerM: new(40.0)}},
 		}
 		models := []string{"sim-large", "sim-small", "embedder", "painter"}
-		w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: models, Names: names, Features: []string{order.FeaturePriceOptions}})
-		w.gate("gw-2", true).beatWith(order.Beat{Gateway: "gw-2", Boot: "boot-1", Nonce: "n", Models: models, Names: names[:1]})
+		w.gate("gw-1", true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: models, Names: names})
+		w.gate("gw-2", true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "boot-1", Nonce: "n", Models: models, Names: names[:1]})
 		collectWarnings := func(scope string) string {
 			var text strings.Builder
 			for _, warning := range w.create(`{"kind":"capability","params":{"clamp":{"session_spend":2}},"scope":` + scope + `,"reason":"r"}`).Warnings {
@@ -31,7 +31,7 @@ func TestSpendLimit_WarnsOfUnpricedOptionsAndPricesPerToken(t *testing.T) {
 
 		all := collectWarnings(`{"all":true}`)
 		for _, want := range []string{"price_per_token: On gateway gw-1, the price of sim-small is", "per million tokens",
-			"Requests to sim-large, sim-small will be refused", "such as code interpreter, file search or image output.", "An earlier release runs on gw-2."} {
+			"Requests to sim-large, sim-small will be refused", "such as code interpreter, file search or image output."} {
 			if !strings.Contains(all, want) {
 				t.Errorf("the warnings lack %q:\n%s", want, all)
 			}

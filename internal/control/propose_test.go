@@ -21,14 +21,17 @@ func TestProposalsCanBePostedAndCarryTheirPreview(t *testing.T) {
 		g := w.gate("gw-1", true)
 		asked := 0
 		reach := func(c *correction.Correction) int64 { return int64(10*len(c.Kind) + c.Level()) } // tells the previews apart
-		_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
-			asked++
-			var c correction.Correction
-			if err := json.Unmarshal(m.Data, &c); err != nil {
-				t.Error(err)
+		_, err := g.bus.Subscribe(order.SubjectPreviews, func(m bus.Msg) {
+			var ask struct {
+				Corrections []correction.Correction `json:"corrections"`
 			}
-			data, _ := json.Marshal(order.Preview{Gateway: "gw-1", Recorded: 1000, Requests: reach(&c), Reached: reach(&c)})
-			m.Respond(data)
+			must(t, json.Unmarshal(m.Data, &ask))
+			answer := order.Previews{Gateway: "gw-1"}
+			for _, c := range ask.Corrections {
+				asked++
+				answer.Previews = append(answer.Previews, &order.PackedPreview{Recorded: 1000, Requests: reach(&c), Reached: reach(&c)})
+			}
+			m.Respond(encoded(answer))
 		})
 		must(t, err)
 		must(t, g.bus.Flush(t.Context()))

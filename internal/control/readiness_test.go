@@ -47,7 +47,7 @@ func TestObservedIsWhatTheControlPlaneSees(t *testing.T) {
 		w := clocked(t)
 		g := w.gate("gw-1", true)
 		w.gate("gw-2", true)
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: []string{"stop", "rate"}, Models: []string{"sim-large", "sim-small"}, Detectors: []string{"abuse"}, Versions: map[string][]string{"sim-large": {"v1"}}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Detectors: []string{"abuse"}, Versions: map[string][]string{"sim-large": {"v1"}}})
 		now := w.clock.Now().UTC().Round(0)
 		g.records(order.Preview{Recorded: 100, Since: now.Add(-time.Hour), Until: now, Peaks: []order.Peak{{Model: "sim-large", Requests: 12}}, Known: []order.Known{{Dimension: "orgs", Unknown: 25}}})
 		w.ok(201, "POST", "/keys", `{"org":"acme","attributes":["criticality=medium"]}`, nil)
@@ -60,7 +60,7 @@ func TestObservedIsWhatTheControlPlaneSees(t *testing.T) {
 		if code := w.said(looker, "/readiness/observed", &o); code != 200 {
 			t.Fatal(code)
 		}
-		if !o.Made() || len(o.Gateways) != 2 || o.Gateways[0].Name != "gw-1" || o.Gateways[0].Detectors[0] != "abuse" || o.Gateways[0].Versions["sim-large"][0] != "v1" || !slices.Equal(o.Gateways[0].Features, []string{"stop", "rate"}) {
+		if !o.Made() || len(o.Gateways) != 2 || o.Gateways[0].Name != "gw-1" || o.Gateways[0].Detectors[0] != "abuse" || o.Gateways[0].Versions["sim-large"][0] != "v1" {
 			t.Errorf("%+v", o.Gateways)
 		}
 		if len(o.Models) != 2 || o.Models[0] != (plan.Served{Name: "sim-large", Configured: true, Fallback: "sim-small"}) {

@@ -19,24 +19,19 @@ type released struct {
 	seen  map[string]bool
 }
 
-// TestTheReleasedAPIStands checks that requests of programs for earlier releases are still
-// accepted, and that the fields that they read still exist with the same type. With -update, it writes
-// a missing list from today's API.
+// TestTheReleasedAPIStands checks that the requests of programs for the latest release are still accepted, and that
+// the fields that they read still exist with the same type. With -update, it writes a missing list from today's API.
 func TestTheReleasedAPIStands(t *testing.T) {
 	t.Parallel()
-	for _, release := range releases.All {
-		t.Run(release.Commit, func(t *testing.T) {
-			path := "testdata/api-" + release.Commit + ".txt"
-			list, err := os.ReadFile(path)
-			if err != nil && golden.Updating() {
-				header := "# The operations and types of release " + release.Commit + ". Nothing here is ever changed or removed.\n"
-				golden.File(t, path, header+listAPI(document(t)))
-				return
-			}
-			must(t, err)
-			checkAPI(t, string(list))
-		})
+	path := "testdata/api-" + releases.Latest().Commit + ".txt"
+	list, err := os.ReadFile(path)
+	if err != nil && golden.Updating() {
+		header := "# The operations and types of release " + releases.Latest().Name + ". Remove one only with an upgrade step in CHANGELOG.md.\n"
+		golden.File(t, path, header+listAPI(document(t)))
+		return
 	}
+	must(t, err)
+	checkAPI(t, string(list))
 }
 
 func checkAPI(t *testing.T, list string) {

@@ -46,7 +46,7 @@ func TestHitsOfTheLastMinuteAreRecent(t *testing.T) {
 		id := w.create(stopLarge).ID
 		for i, lastMinute := range []*int64{new(int64(5)), new(int64(7)), nil} {
 			g := w.gate(fmt.Sprint("gw-", i), true)
-			g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Started: w.clock.Now(), Hits: map[string]order.Hits{id: {Calls: 100, LastMinute: lastMinute}}})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Started: w.clock.Now(), Hits: map[string]order.Hits{id: {Calls: 100, LastMinute: lastMinute}}})
 		}
 		if h := w.get(id).Hits; h.Calls != 300 || h.LastMinute == nil || *h.LastMinute != 12 || h.Unheard != 1 {
 			t.Error(jsonText(h))
@@ -94,8 +94,8 @@ func TestProposalsArePreviewedInOneQuestion(t *testing.T) {
 			must(t, err)
 		}
 		must(t, g.bus.Flush(t.Context()))
-		ask := func(knows, brief bool) (out []api.Preview, asked int) {
-			g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Previews: knows}})
+		ask := func(brief bool) (out []api.Preview, asked int) {
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{}})
 			var list api.ProposalList
 			w.ok(200, "POST", "/proposals", fmt.Sprintf(`{"threat":"unknown","scope":{"models":["sim-large"]},"brief":%t}`, brief), &list)
 			for _, p := range list.Proposals {
@@ -103,15 +103,14 @@ func TestProposalsArePreviewedInOneQuestion(t *testing.T) {
 			}
 			return out, int(questions.Swap(0))
 		}
-		singly, many := ask(false, false)
-		together, one := ask(true, false)
-		if many != len(singly) || many < 2 || one != 1 || jsonText(singly) != jsonText(together) || len(together[0].Dependants) != 1 {
-			t.Errorf("%d questions: %s\n%d questions: %s", many, jsonText(singly), one, jsonText(together))
+		together, one := ask(false)
+		if one != 1 || len(together) < 2 || len(together[0].Dependants) != 1 {
+			t.Errorf("%d questions: %s", one, jsonText(together))
 		}
 		if !slices.ContainsFunc(together, func(p api.Preview) bool { return len(p.HoldDown) == 1 }) {
 			t.Error("no preview names the dependent system:", jsonText(together))
 		}
-		if brief, _ := ask(true, true); brief[0].Dependants != nil || *brief[0].Requests != *together[0].Requests {
+		if brief, _ := ask(true); brief[0].Dependants != nil || *brief[0].Requests != *together[0].Requests {
 			t.Error(jsonText(brief))
 		}
 	})
@@ -187,7 +186,7 @@ func TestListsOfRequestsAreSharedOnRequest(t *testing.T) {
 		_, err := g.bus.Subscribe(order.SubjectRequests, func(m bus.Msg) { m.Respond(core.Body(order.Requests{Gateway: g.name, Total: asked.Add(1)})) })
 		must(t, err)
 		must(t, g.bus.Flush(t.Context()))
-		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Requests: true}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{}})
 		for _, step := range []struct {
 			after time.Duration
 			query string
@@ -209,7 +208,7 @@ func TestHitsOutlastALift(t *testing.T) {
 		g, started := w.gate("gw-1", true), w.clock.Now()
 		id := w.create(stopLarge).ID
 		report := func(hits map[string]order.Hits) {
-			g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Started: started, Hits: hits})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Started: started, Hits: hits})
 		}
 		report(map[string]order.Hits{id: {Calls: 5}})
 		w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"r"}`, nil)

@@ -19,7 +19,7 @@ import (
 // recorder adds answers about recorded requests to a gateway of a test.
 func (g *gate) recorder(requests func(*order.RequestsAsk) *order.Requests, traffic func(*order.TrafficAsk) *order.Traffic) {
 	g.w.t.Helper()
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Knows: &order.Knows{Requests: true}})
+	g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Knows: &order.Knows{}})
 	hear(g, order.SubjectRequests, requests)
 	hear(g, order.SubjectTraffic, traffic)
 	must(g.w.t, g.bus.Flush(g.w.t.Context()))
@@ -66,7 +66,6 @@ func TestRequestsOfAllGateways(t *testing.T) {
 					Callers: []order.RequestCaller{{Org: "acme", Key: "k-1", Requests: 50, NotServed: 50, Last: at}, {Org: "globex", Key: "k-" + name, Requests: 10, Last: at}}}
 			}, noTraffic)
 		}
-		w.gate("gw-old", true)
 
 		var ids []string
 		var l api.RequestList
@@ -84,7 +83,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 		if len(ids) != 120 || ids[0] != "gw-1-A" || ids[1] != "gw-2-A" || ids[119] != "gw-2-|" {
 			t.Errorf("%d requests: %v", len(ids), ids)
 		}
-		if l.Total != 120 || !l.Since.Equal(at.Add(-time.Hour)) || l.CallerCount != 3 || !l.CallerCountEstimated || l.Callers[0].Requests != 100 || l.Callers[0].Key != "k-1" || len(l.Corrections) != 1 || l.Corrections[0].ID != "c-1" {
+		if l.Total != 120 || !l.Since.Equal(at.Add(-time.Hour)) || l.CallerCount != 3 || l.Callers[0].Requests != 100 || l.Callers[0].Key != "k-1" || len(l.Corrections) != 1 || l.Corrections[0].ID != "c-1" {
 			t.Errorf("%s", jsonText(l))
 		}
 		w.gate("gw-mute", true).recorder(noRequests, noTraffic)
@@ -96,7 +95,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 		for _, m := range l.Missing {
 			missing = append(missing, m.Gateway+": "+m.Why)
 		}
-		if got := strings.Join(missing, "; "); len(missing) != 3 || !strings.Contains(got, "gw-1: the gateway has deleted its older request records; gw-mute: the gateway did not respond within 2s; gw-old: the gateway runs an older version") {
+		if got := strings.Join(missing, "; "); len(missing) != 2 || !strings.Contains(got, "gw-1: the gateway has deleted its older request records; gw-mute: the gateway did not respond within 2s") {
 			t.Error(got)
 		}
 

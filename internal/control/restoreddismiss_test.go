@@ -55,10 +55,10 @@ func TestRestoreWarning_CanBeDismissed(t *testing.T) {
 		}
 
 		// A gateway that is ahead may have corrections that the backup lacks.
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: revision + 9, Head: order.Hash{1}})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "one", Revision: revision + 9, Head: order.Hash{1}})
 		w.bad(409, "not_dismissible", "POST", path, second)
 		head := core.Read(w.c.Core, func(s *state.State) order.Hash { return s.Head })
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: revision, Head: head})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "one", Revision: revision, Head: head})
 		w.ok(204, "POST", path, second, nil)
 
 		// Corrections that turn up afterward bring the warning back.

@@ -21,7 +21,7 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one"})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "one"})
 		eventually := time.Now().Add(30 * time.Second)
 		for known := false; !known; time.Sleep(time.Millisecond) {
 			w.c.View(func(s *state.State) {
@@ -52,7 +52,7 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 			at = s.Revision
 			head = s.Head
 		})
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "two", Revision: at, Head: head})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "two", Revision: at, Head: head})
 		select {
 		case <-done:
 		case <-time.After(30 * time.Second):
@@ -79,14 +79,14 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 			at = s.Revision
 			head = s.Head
 		})
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
 		var v api.RecoveredList
 		if w.ok(200, "GET", "/recovered", "", &v); v.Heard != reconcile.HeardSome || v.NothingNewer || len(v.Awaited) > 0 { // gw-2 is connected
 			t.Errorf("%+v", v)
 		}
 		how := w.c.reconcile.SayMissing(reconcile.HeardNone)
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at, Head: head})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "one", Revision: at, Head: head})
 		if how != reconcile.HeardSome || w.c.reconcile.SayMissing(how) != reconcile.HeardAll {
 			t.Error(how)
 		}
@@ -118,7 +118,7 @@ func TestARevokedGatewayIsNotAwaited(t *testing.T) {
 		joining := j.config
 		j.config = func(c *core.Config) { joining(c); c.Restored = "restored by a test" }
 		j.start()
-		j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
+		j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
 		j.c.Update(func(*state.State) {
 			j.c.registry.Points["gw-2"].Lease = time.Time{} // it has gone away again
 		})
@@ -138,7 +138,7 @@ func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, func(c *core.Config) { c.Restored = "restored by a test" })
 		for key, refuses := range map[string]bool{"0123456789abcdef": true, w.c.OrderKey().ID(): false} {
-			w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: 9, Head: order.Hash{1}, Trusts: []string{key}})
+			w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "one", Revision: 9, Head: order.Hash{1}, Trusts: []string{key}})
 			var o api.Overview
 			w.ok(200, "GET", "/overview", "", &o)
 			named := func(text string) bool {
@@ -148,7 +148,7 @@ func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
 			for _, item := range o.Waiting {
 				says += item.Says + "\n"
 			}
-			if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "upgrade it now") == refuses || strings.Contains(says, "gateways remove") {
+			if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "gateways remove") {
 				t.Errorf("key %s: note %q, waiting:\n%s", key, o.Points[0].Error, says)
 			}
 		}

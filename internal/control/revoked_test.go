@@ -90,7 +90,7 @@ func TestARevokedGatewayIsNotAwaitedAfterAStart(t *testing.T) {
 		j.clock = &clock{now: time.Now()}
 		j.restart()
 		j.join(j.make("gw-2", ""))
-		j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "b"})
+		j.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "b"})
 		for j.c.anythingToRecord() {
 			time.Sleep(10 * time.Millisecond)
 		}

@@ -16,7 +16,7 @@ func TestSecondFailover_CannotEndTheFirstSooner(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := clocked(t)
-		w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small", "third"}})
+		w.gate("gw-1", true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small", "third"}})
 		rules := slices.Concat(house[:1], house[2:]) // A responder may restrict, and a commander's lift needs an approval.
 		tokens := w.rules(rules, func(p *plan.Plan) { p.UndoAlone = correction.Duration(10 * time.Minute) })
 		failOver := func(who, fallback, more string) string {

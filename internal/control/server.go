@@ -214,7 +214,7 @@ func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if err != nil {
 		panic("control: encode problem: " + err.Error())
 	}
-	w.Header().Set("Content-Type", "application/problem+json")
+	api.SetProblemHeaders(w.Header())
 	w.WriteHeader(p.Status)
 	w.Write(append(data, '\n'))
 }

@@ -99,12 +99,8 @@ func TestSourcesNameWrongClocks(t *testing.T) {
 			late := now.Add(-time.Hour - time.Duration(i)*time.Second).Format(time.RFC3339)
 			w.ok(201, "POST", "/signals", fmt.Sprintf(`{"type":"alert.fireing","source":"monitor","title":"t","observed_at":%q}`, late), nil)
 		}
-		for _, name := range []string{"gw-1", "gw-2", "gw-old"} {
-			b := order.Beat{Gateway: name, Boot: "b"}
-			if name != "gw-old" {
-				b.Features = []string{order.FeatureSignals}
-			}
-			w.c.fleet.Heartbeat(b)
+		for _, name := range []string{"gw-1", "gw-2"} {
+			w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "b"})
 		}
 		report := func(name string, complete int64, change func(*order.SignalBatch)) {
 			b := order.SignalBatch{Gateway: name, Boot: "b", Number: 1, Complete: &complete, Clock: now.UnixMilli()}
@@ -122,7 +118,7 @@ func TestSourcesNameWrongClocks(t *testing.T) {
 		var v api.SignalSources
 		w.ok(200, "GET", "/signals/sources", "", &v)
 		if g := v.Gateways; len(v.Sources) != 2 || v.Sources[0].Warning != "signals are always 60 min late, so check the sender's time zone" || v.Sources[1].MaxLateMS != 3000 || !v.Complete.Equal(now.Add(-time.Minute)) ||
-			g[0].Lost != 1204 || !strings.Contains(g[0].Warning, "2 h 0 min ahead") || g[1].State != "behind" || g[2].State != "older" || len(v.Gaps) != 1 {
+			g[0].Lost != 1204 || !strings.Contains(g[0].Warning, "2 h 0 min ahead") || g[1].State != "behind" || len(v.Gaps) != 1 {
 			t.Errorf("%s", jsonText(v))
 		}
 		report("gw-2", 60_000, func(b *order.SignalBatch) { b.Final = true })

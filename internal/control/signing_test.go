@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/lib/bus"
@@ -90,14 +89,22 @@ func (g *gate) follow() (followed bool, err error) {
 	return g.f.Follow(data)
 }
 
+// resync replaces a follower's state by a signed one.
+func resync(f *order.Follower, signed []byte) error {
+	download := f.BeginDownload()
+	defer download.Close()
+	download.Prepare(signed)
+	return f.FinishDownload(download, nil)
+}
+
 // tryResync fetches the full state.
 func (g *gate) tryResync() error {
-	data, err := g.bus.Request(g.w.t.Context(), order.SubjectSync, nil)
+	data, err := g.bus.Request(g.w.t.Context(), order.SubjectSync, []byte(`{}`))
 	must(g.w.t, err)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	data, _ = order.CutCheckpoint(data)
-	return g.f.Resync(data)
+	return resync(g.f, data)
 }
 
 func states(l api.SigningKeyList) string {
@@ -334,7 +341,7 @@ func TestASigningKeyThatIsAway(t *testing.T) {
 		v.close(nil)
 		w.c.trust.RenewSigner()
 		w.create(stopLarge)
-		policy, _, signErr := w.c.fleet.SignedState(correction.KnownNeeds())
+		policy, _, signErr := w.c.fleet.SignedState()
 		must(t, signErr)
 		if got := len(policy); got == 0 {
 			t.Fatal("no state is signed")
@@ -410,8 +417,8 @@ func TestSigningKeys_TellWhichGatewaysAreBehind(t *testing.T) {
 		if list.Note != "" {
 			t.Errorf("without gateways, got the note %q", list.Note)
 		}
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "b", Trusts: []string{keys.keys["file:two"].Public().ID()}})
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "b", Trusts: []string{w.signer.Public().ID()}})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "b", Trusts: []string{keys.keys["file:two"].Public().ID()}})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "b", Trusts: []string{w.signer.Public().ID()}})
 		w.ok(200, "GET", "/signing-keys", "", &list)
 		if !slices.Equal(list.Following, []string{"gw-1"}) || !slices.Equal(list.Behind, []string{"gw-2"}) || !strings.HasSuffix(list.Note, `"`) {
 			t.Errorf("got %+v", list)

@@ -53,7 +53,7 @@ func (w *sourceWorld) await(what string, step time.Duration, holds func() bool) 
 		totals := &order.OutputTotals{Models: []order.ModelOutput{row}}
 		time.Sleep(20 * time.Millisecond)
 		w.clock.advance(step)
-		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "b", Models: []string{"sim-large"}, Output: totals})
+		w.c.fleet.Heartbeat(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "b", Models: []string{"sim-large"}, Output: totals})
 		return holds()
 	})
 }

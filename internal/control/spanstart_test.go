@@ -39,7 +39,7 @@ func TestDurations_AfterTheClockWentBack(t *testing.T) {
 				w.create(stopLarge)
 				w.clock.advance(-jump)
 				for i, g := range gates {
-					beat := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Version: "test"}
+					beat := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Version: "test"}
 					beat.Models = []string{"sim-large", "sim-small"}
 					beat.Clock = w.clock.Now().Add(tc.gateways[i])
 					g.beatWith(beat)

@@ -1,8 +1,6 @@
 package control
 
 import (
-	"encoding/json/v2"
-	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -11,34 +9,6 @@ import (
 	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
-
-func TestTerm_OnlyForGatewaysThatCanReadIt(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := newWorld(t, func(c *core.Config) {
-			c.Term = 7
-			c.Nodes = func() []core.Node { return []core.Node{{Address: "https://a:7070", Bus: "tls://a:4222"}} }
-		})
-		g := w.gate("gw-1", true)
-		for _, c := range []struct {
-			features []string
-			term     uint64
-			nodes    []order.Node
-		}{{}, {[]string{order.FeatureTerms}, 7, []order.Node{{API: "https://a:7070", Bus: "tls://a:4222"}}}} {
-			l := g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Features: c.features})
-			request, _ := json.Marshal(order.SyncRequest{Features: c.features, Holds: &order.Position{}})
-			reply, err := g.bus.Request(t.Context(), order.SubjectSync, request)
-			must(t, err)
-			_, rest := order.CutCheckpoint(reply)
-			signed, _ := order.CutDescent(rest)
-			d, err := order.OpenDescent(signed, g.f.Trust())
-			must(t, err)
-			if l.Term != c.term || d.Term != c.term || !slices.Equal(l.Nodes, c.nodes) {
-				t.Errorf("with features %v: lease %+v, descent %+v", c.features, l, d)
-			}
-		}
-	})
-}
 
 func TestTerm_DeposedLeaderIsSilent(t *testing.T) {
 	t.Parallel()

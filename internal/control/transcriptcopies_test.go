@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
@@ -80,8 +79,7 @@ func answerAsCopyGate(ask *order.TranscriptAsk, transcriptKey string) *order.Tra
 func (g copyGate) connect() {
 	g.w.t.Helper()
 	g.mu.Lock()
-	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Models: []string{"sim-large"},
-		Features: append(correction.KnownNeeds(), "stop", order.FeatureSnapshotKeys), Knows: &order.Knows{Transcripts: order.TranscriptsOn}}
+	b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Models: []string{"sim-large"}, Knows: &order.Knows{Transcripts: order.TranscriptsOn}}
 	g.mu.Unlock()
 	g.beatWith(b)
 }
@@ -261,7 +259,7 @@ func TestCopies_InEvalsAreErasedOnceTheyGateNothing(t *testing.T) {
 		}
 		w.create(blockInIncident)
 
-		remains := *w.eraseEndUser(transcriptUser).Remains
+		remains := w.eraseEndUser(transcriptUser).Remains
 		named := slicesx.Filter(remains, func(c api.RemainingCopy) bool { return c.Kind == api.RemainsInEval })
 		if len(named) != 1 || named[0].IDs[0] != "ev-1" {
 			t.Errorf("the erasure names %+v, want only ev-1", named)
@@ -293,7 +291,7 @@ func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 		w, _ := newCopyWorld(t)
 		expect := func(user string, want ...string) []api.RemainingCopy {
 			t.Helper()
-			remains := *w.eraseEndUser(user).Remains
+			remains := w.eraseEndUser(user).Remains
 			got := slicesx.Map(remains, func(c api.RemainingCopy) string { return words.Join(" ", c.Kind, strings.Join(c.IDs, ",")) })
 			if !slices.Equal(got, append(want, api.RemainsOutside)) {
 				t.Fatalf("the erasure of %s names %q, want %q", user, got, want)
@@ -391,25 +389,6 @@ func TestCopies_AreLeftOutIfNoGatewayEncryptsThem(t *testing.T) {
 		v := w.snapshotRun17()
 		if len(v.Transcripts) > 0 || len(v.Missing) != 1 || !strings.Contains(v.Missing[0].Why, "no gateway could encrypt it") {
 			t.Errorf("got %+v", v)
-		}
-	})
-}
-
-func TestCopies_FromAnOlderGatewayAreEncryptedOnlyByANewerOne(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w, _ := newCopyWorld(t)
-		w.addRecordingGate("gw-1", recordedStep("run-17", 1, order.FromResponse, plantedPhrase))
-		if file := w.snapshotRun17().Transcripts[0]; file.Encrypted {
-			t.Errorf("got %+v, although no gateway can encrypt", file)
-		}
-		w.addCopyGate("gw-2", "key 1", func(answer *order.Transcript) { answer.Steps = nil })
-		if file := w.snapshotRun17().Transcripts[0]; !file.Encrypted {
-			t.Errorf("got %+v, although gw-2 can encrypt", file)
-		}
-		w.clock.advance(10 * time.Minute) // A file that is not encrypted needs no gateway.
-		if texts, _ := w.readTranscript(readFirstSnapshot); !slices.Equal(texts, []string{plantedPhrase}) {
-			t.Errorf("got %q", texts)
 		}
 	})
 }

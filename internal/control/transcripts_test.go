@@ -28,8 +28,8 @@ const (
 func (g *gate) beatRecording(transcripts string) {
 	g.w.t.Helper()
 	g.mu.Lock()
-	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head,
-		Models: []string{"sim-large", "sim-small"}, Features: append(correction.KnownNeeds(), "stop"), Knows: &order.Knows{Transcripts: transcripts}}
+	b := order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head,
+		Models: []string{"sim-large", "sim-small"}, Knows: &order.Knows{Transcripts: transcripts}}
 	g.mu.Unlock()
 	g.beatWith(b)
 }
@@ -43,6 +43,10 @@ func (w *world) addRecordingGate(name string, steps ...order.TranscriptStep) *ga
 		ask, err := order.OpenTranscriptAsk(m.Data, order.Trust{Control: []order.PublicKey{w.signer.Public()}})
 		if err != nil {
 			w.t.Error(err)
+		}
+		if ask.AsksForKey() {
+			m.Respond(encoded(answerAsCopyGate(&ask, "key 1")))
+			return
 		}
 		var rebuilt []order.RebuiltRequest
 		for _, id := range ask.Rebuild {

@@ -87,18 +87,6 @@ func TestSearchTranscripts_CountsEachSessionOnceAndNamesItsGaps(t *testing.T) {
 	})
 }
 
-func TestSearchTranscripts_AnOlderGatewayIsAGap(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := newTranscriptWorld(t)
-		w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true})
-		got := w.searchTranscripts("")
-		if len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "older version") || !got.Since.IsZero() {
-			t.Errorf("%+v", got)
-		}
-	})
-}
-
 func TestSearchTranscripts_AGatewayThatLeftIsAGapForAsLongAsSessionsAreKept(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 		w := newWorld(t, nil)
 		know := func(name string, k *order.Knows) {
 			g := w.gate(name, true)
-			g.beatWith(order.Beat{Gateway: name, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"}, Knows: k})
+			g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: name, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"}, Knows: k})
 		}
 		know("gw-1", &order.Knows{Identity: "keys", Surface: "api"})
 		said := func(kind, rest string) string {
@@ -89,7 +89,7 @@ func TestABoundOnSpendingWarnsOfModelsWithoutAPrice(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		g := w.gate("gw-1", true)
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Unpriced: []string{"sim-small"}})
+		g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Unpriced: []string{"sim-small"}})
 		for _, tc := range []struct {
 			clamp, scope string
 			want         bool

@@ -2,7 +2,6 @@ package control
 
 import (
 	"math"
-	"strings"
 	"testing"
 
 	"andon/api"
@@ -10,7 +9,7 @@ import (
 	"andon/order"
 )
 
-func TestUsage_MergesGatewaysAndListsOlderOnes(t *testing.T) {
+func TestUsage_MergesGatewaysAndListsTheMissingOnes(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -39,11 +38,6 @@ func TestUsage_MergesGatewaysAndListsOlderOnes(t *testing.T) {
 				t.Errorf("%+v", row)
 			}
 		}
-		for _, m := range u.Missing {
-			if !strings.Contains(m.Why, "older version") {
-				t.Errorf("%+v", m)
-			}
-		}
 		for _, query := range []string{"by=user", "slot=1", "slot=10&since=2020-01-01T00:00:00Z", "since=2999-01-01T00:00:00Z", "outcome=fine", "limit=1"} {
 			w.bad(400, "invalid_query", "GET", "/usage?"+query, "")
 		}
@@ -58,8 +52,8 @@ func TestModels_PriceOnlyIfGatewaysAgree(t *testing.T) {
 			gateway string
 			price   *order.Price
 			known   bool
-		}{{"gw-1", &order.Price{InputPerM: 1}, true}, {"gw-older", nil, true}, {"gw-2", &order.Price{InputPerM: 2}, false}} {
-			w.gate(step.gateway, true).beatWith(order.Beat{Gateway: step.gateway, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"},
+		}{{"gw-1", &order.Price{InputPerM: 1}, true}, {"gw-2", &order.Price{InputPerM: 2}, false}} {
+			w.gate(step.gateway, true).beatWith(order.Beat{Protocol: order.Protocol, Gateway: step.gateway, Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"},
 				Names: []order.ModelNames{{Name: "sim-large", Price: step.price}}})
 			var list api.ModelList
 			if w.ok(200, "GET", "/models", "", &list); (list.Models[0].Price != nil) != step.known {

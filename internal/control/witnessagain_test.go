@@ -66,7 +66,7 @@ func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
 		a, fork := w.forkAgain()
 		a.beatForks(fork)
 		b := w.vouching("gw-2") // reports the same fork from its side
-		b.beatWith(order.Beat{Gateway: "gw-2", Boot: "boot-1", Nonce: "n", Revision: b.revision(), Head: b.state().Head, Witness: order.Witness{Key: fork.PeerKey, Note: fork.Theirs},
+		b.beatWith(order.Beat{Protocol: order.Protocol, Gateway: "gw-2", Boot: "boot-1", Nonce: "n", Revision: b.revision(), Head: b.state().Head, Witness: order.Witness{Key: fork.PeerKey, Note: fork.Theirs},
 			Forks: []order.Fork{{Peer: witness.GatewayName("gw-1"), PeerKey: a.keeper.Key(), Own: fork.Theirs, Theirs: fork.Own, LogKey: w.vkey, PeerLogKey: w.vkey}}})
 		if v := w.witnesses().Forks; len(v) != 1 || len(v[0].SaidBy) != 2 {
 			t.Fatal(jsonText(v))

@@ -49,7 +49,7 @@ func (w *world) fooled(name string, l ledger.Log) *vouches {
 func (g *vouches) beatForks(forks ...order.Fork) order.Lease {
 	g.w.t.Helper()
 	_, note := g.keeper.Held()
-	return g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
+	return g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 		Witness: order.Witness{Key: g.keeper.Key(), Note: note}, Forks: forks, Peers: []string{"gw-1", "gw-2", "gw-9"}})
 }
 

@@ -68,7 +68,7 @@ func (g *vouches) tell(change func(*order.Witness)) order.Lease {
 	if change != nil {
 		change(&s)
 	}
-	return g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Witness: s})
+	return g.beatWith(order.Beat{Protocol: order.Protocol, Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Witness: s})
 }
 
 // take verifies a lease's checkpoint, with proofs over the bus.

@@ -2,7 +2,6 @@ package control
 
 import (
 	"encoding/json/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -89,40 +88,6 @@ func TestChangesOfWorksAreTold(t *testing.T) {
 			case <-deadline:
 				t.Fatal("nothing was told")
 			}
-		}
-	})
-}
-
-// The stop command waits for the list's revision, and the stop's alert has the doubts of its first moment.
-func TestStop_DoesNotOverlookTheJobOfADepartedOlderGateway(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		w := newWorld(t, nil)
-		batch := order.Work{ID: "b-1", Kind: "batch", Gateway: "gw-1", Models: []string{"sim-large"}, State: order.WorkRunning, Created: w.c.Cfg.Now()}
-		data, err := json.Marshal(order.WorkChanges{Gateway: "gw-1", Works: []order.Work{batch}})
-		must(t, err)
-		departed, err := w.server.Connect("gw-1")
-		must(t, err)
-		defer departed.Close()
-		departed.Publish(order.SubjectWorkChanged, data) // It sends no heartbeat, so it is not in the fleet.
-		g := w.gate("gw-2", true)
-		g.beat()
-		_, err = g.bus.Subscribe(order.SubjectWorks, func(m bus.Msg) {
-			m.Respond([]byte(`{"gateway":"gw-2","revision":7,"omits_shared":true}`))
-		})
-		must(t, err)
-		time.Sleep(10 * time.Millisecond)
-		w.create(stopLarge)
-
-		var list api.WorkList
-		w.ok(200, "GET", "/works?correction=c-1", "", &list)
-		if list.Answered != 1 || list.Revision != 0 {
-			t.Errorf("want one answer, and no revision by which all jobs were checked: %+v", list)
-		}
-		var stop api.Correction
-		w.ok(200, "GET", "/corrections/c-1", "", &stop)
-		if !slices.ContainsFunc(stop.Assessment.Doubts, func(d api.Doubt) bool { return d.Code == api.DoubtJobRunning }) {
-			t.Errorf("want a doubt about the job: %+v", stop.Assessment)
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestAgentHooks_AHeldCallWaitsForAnOperator(t *testing.T) {
 				s.g.holds.Settle(h.ID, refusedBy == "")
 				wait()
 				held++
-				hits, _ := s.g.hits.Report(s.g.current.Load().Policy)
+				hits := s.g.hits.Report(s.g.current.Load().Policy)
 				if got := hits[h.Correction].Calls; got != held {
 					t.Errorf("%s: got %d hits after %d held calls", agent, got, held)
 				}

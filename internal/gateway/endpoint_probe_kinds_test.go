@@ -81,9 +81,6 @@ func meant(t testing.TB, id, text string) *correction.Correction {
 		t.Fatal(text, err)
 	}
 	c.ID = id
-	if c.Params.Filter.NamesBuiltin() {
-		c.Needs = []string{correction.NeedsBuiltin}
-	}
 	return &c
 }
 

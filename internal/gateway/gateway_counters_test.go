@@ -37,12 +37,12 @@ type sharedBus struct {
 }
 
 type busEnd struct {
-	s     *sharedBus
-	state []byte // the signed state
-	mu    sync.Mutex
-	inbox map[string]chan bus.Msg
-	cut   atomic.Bool
-	ctx   context.Context
+	s          *sharedBus
+	answerSync func(request []byte) []byte
+	mu         sync.Mutex
+	inbox      map[string]chan bus.Msg
+	cut        atomic.Bool
+	ctx        context.Context
 }
 
 func (e *busEnd) Publish(subject string, data []byte) error {
@@ -66,7 +66,7 @@ func (e *busEnd) Publish(subject string, data []byte) error {
 
 func (e *busEnd) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
 	if subject == order.SubjectSync {
-		return e.state, nil
+		return e.answerSync(data), nil
 	}
 	return nil, bus.ErrNoResponders
 }
@@ -107,11 +107,11 @@ func limitedFleet(t *testing.T, dirs []string, text string, seed uint64) (gs []*
 	if err := s.Apply(&o, must(o.Head())); err != nil {
 		t.Fatal(err)
 	}
-	signed := must(order.Sign(s, signer))
+	answer := func(request []byte) []byte { return answerSync(request, s, signer) }
 	b := &sharedBus{rng: rand.New(rand.NewPCG(seed, 3)), delay: 3 * time.Millisecond}
 	ctx, cancel := context.WithCancel(context.Background())
 	for i, dir := range dirs {
-		e := &busEnd{s: b, state: signed, inbox: map[string]chan bus.Msg{}, ctx: ctx}
+		e := &busEnd{s: b, answerSync: answer, inbox: map[string]chan bus.Msg{}, ctx: ctx}
 		b.mu.Lock()
 		b.ends = append(b.ends, e)
 		b.mu.Unlock()

@@ -3,17 +3,9 @@ package gateway
 import (
 	"time"
 
-	"andon/correction"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/ruleset"
 )
-
-// features is what this gateway can enforce, and which fields of corrections it knows.
-var features = append([]string{
-	string(correction.Access), string(correction.Access) + ".linked", string(correction.Rate), string(correction.Capability) + ".disable",
-	string(correction.Capability) + ".clamp", string(correction.Capability) + ".filter", string(correction.Capability) + ".pin", string(correction.Capability) + ".instruct",
-	string(correction.Use) + ".declared", string(correction.Use) + ".inferred", string(correction.Use) + ".acknowledge", string(correction.Stop),
-}, correction.KnownNeeds()...)
 
 // Version is the version of the program. Release builds set it.
 var Version = "dev"

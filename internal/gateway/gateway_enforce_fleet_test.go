@@ -101,13 +101,13 @@ func (n *node) Request(ctx context.Context, subject string, data []byte) ([]byte
 	case order.SubjectSuccessions:
 		return json.Marshal(order.Successions{Successions: n.f.links})
 	case order.SubjectSync:
-		return order.Sign(s, n.f.signerLocked())
+		return answerSync(data, s, n.f.signerLocked()), nil
 	case order.SubjectBeat:
 		var b order.Beat
 		if err := json.Unmarshal(data, &b); err != nil {
 			return nil, err
 		}
-		return order.Sign(order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: s.Revision, Head: s.Head, At: time.Now(), TTL: correction.Duration(fleetLease)}, n.f.signerLocked())
+		return order.Sign(order.Lease{Protocol: order.Protocol, Gateway: b.Gateway, Nonce: b.Nonce, Revision: s.Revision, Head: s.Head, At: time.Now(), TTL: correction.Duration(fleetLease)}, n.f.signerLocked())
 	}
 	return nil, bus.ErrNoResponders
 }

@@ -34,9 +34,6 @@ func (e enforcer) Describe(b *order.Beat) {
 		Countries:  g.geo.Loaded() || g.cfg.CountryHeader != "",
 		Surface:    g.cfg.Surface,
 		Pseudonyms: g.pseudo.ID(),
-		Requests:   true,
-		Related:    true,
-		Previews:   true,
 
 		CheckModels: !g.agent.ChecksLackModel() && !g.agent.PromptsLackModel(),
 		CallModels:  !g.agent.ChecksLackModel(),
@@ -58,7 +55,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		b.Waiting = *waiting
 	}
 	if rl := g.current.Load(); rl != nil {
-		b.Hits, b.Shadows = g.hits.Report(rl.Policy)
+		b.Hits = g.hits.Report(rl.Policy)
 		b.PinMismatches = g.pinCheck.List(k, rl.Policy)
 	}
 	repeatFor := 2*g.cfg.Lease + 10*time.Second

@@ -29,12 +29,12 @@ func TestRedactedCallsAreCounted(t *testing.T) {
 				t.Errorf("%s: %s", w.name, all)
 			}
 			send(t, g, w.plainPath, said(w.plain, text))
-			if hits, _ := g.hits.Report(g.current.Load().Policy); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
+			if hits := g.hits.Report(g.current.Load().Policy); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
 				t.Errorf("%s: %v", w.name, hits)
 			}
 		}
 		send(t, g, "/v1/chat/completions", chat("sim-large", `sim: text="two zinc coins"`))
-		if hits, _ := g.hits.Report(g.current.Load().Policy); hits[other].Calls != 1 {
+		if hits := g.hits.Report(g.current.Load().Policy); hits[other].Calls != 1 {
 			t.Errorf("a redacted prompt: %v", hits)
 		}
 	})
@@ -56,15 +56,15 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 				t.Fatal(a.status, a.body)
 			}
 		}
-		hits, shadows := g.hits.Report(g.current.Load().Policy)
-		if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
-			t.Errorf("%v %v", hits, shadows)
+		hits := g.hits.Report(g.current.Load().Policy)
+		if hits[acme].Calls != 1 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
+			t.Errorf("%v", hits)
 		}
 		// After a real lift, the gateway's own heartbeat could take the last report first.
-		if hits, shadows = g.hits.Report(withoutAcme); len(shadows) != 1 || hits[acme].Calls != 1 || shadows[all] != 3 {
-			t.Errorf("after a lift: %v %v", hits, shadows)
+		if hits = g.hits.Report(withoutAcme); hits[acme].Calls != 1 || hits[all].Calls != 3 {
+			t.Errorf("after a lift: %v", hits)
 		}
-		if hits, _ = g.hits.Report(withoutAcme); len(hits) != 2 {
+		if hits = g.hits.Report(withoutAcme); len(hits) != 2 {
 			t.Errorf("the report after that: %v", hits)
 		}
 	})
@@ -184,7 +184,7 @@ func wantOneHitEach(t *testing.T, g *Gateway, p *plane, ids []string) {
 		}
 		return true
 	})
-	hits, _ := g.hits.Report(g.current.Load().Policy)
+	hits := g.hits.Report(g.current.Load().Policy)
 	if len(hits) != len(named) {
 		t.Errorf("hits %v, but the record names %v", hits, named)
 	}

@@ -105,27 +105,18 @@ func (g *Gateway) openIssuers() (err error) {
 
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
-	abilities := append(slices.Clip(features), order.FeatureCutoffs, order.FeaturePromptSamples, order.FeatureMatching,
-		order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
-		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
-		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs,
-		order.FeatureOutages, order.FeatureOrgSenders)
-	if g.recorder != nil {
-		abilities = append(abilities, order.FeatureRecordDelivery)
-	}
 	agent, err := follow.Open(follow.Config{
-		Name:     g.cfg.Name,
-		Boot:     g.boot,
-		Mode:     g.cfg.Mode,
-		Data:     g.cfg.Data,
-		Lease:    g.cfg.Lease,
-		Features: abilities,
-		Trust:    g.cfg.Trust,
-		Bus:      g.cfg.Bus,
-		Cluster:  g.cfg.Cluster,
-		Log:      g.log,
-		Guard:    g.guard,
-		Gateway:  enforcer{g},
+		Name:    g.cfg.Name,
+		Boot:    g.boot,
+		Mode:    g.cfg.Mode,
+		Data:    g.cfg.Data,
+		Lease:   g.cfg.Lease,
+		Trust:   g.cfg.Trust,
+		Bus:     g.cfg.Bus,
+		Cluster: g.cfg.Cluster,
+		Log:     g.log,
+		Guard:   g.guard,
+		Gateway: enforcer{g},
 
 		IsPod:         g.cfg.Ephemeral() && !g.cfg.Observes(),
 		ControlPlanes: g.cfg.ControlPlanes,
@@ -295,8 +286,6 @@ func (g *Gateway) newJobWatcher() *jobwatch.Watcher {
 		Bus:     g.cfg.Bus,
 		Guard:   g.guard,
 		Cancels: g.metrics.workCancels,
-
-		LacksSharing: &g.agent.LacksJobSharing,
 	}
 }
 

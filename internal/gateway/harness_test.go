@@ -72,7 +72,7 @@ func newPlane(t testing.TB) *plane {
 	testx.Cleanup(t, p.bus.Close)
 	sum := sha256.Sum256([]byte(secret))
 	p.issue(order.Order{PutKeys: []order.Key{{ID: "k-1", Hash: hex.EncodeToString(sum[:]), Org: "acme", Tier: "free"}}})
-	p.serve(order.SubjectSync, func(bus.Msg) []byte { return must(order.Sign(p.state, p.signer)) })
+	p.serve(order.SubjectSync, func(m bus.Msg) []byte { return answerSync(m.Data, p.state, p.signer) })
 	p.serve(order.SubjectBeat, func(m bus.Msg) []byte {
 		var b order.Beat
 		if err := json.Unmarshal(m.Data, &b); err != nil {
@@ -81,7 +81,7 @@ func newPlane(t testing.TB) *plane {
 		b.Reveal()
 		p.beats++
 		p.known = b.Models
-		l := order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, SharesJobs: true, Revision: p.state.Revision, Head: p.state.Head,
+		l := order.Lease{Protocol: order.Protocol, Gateway: b.Gateway, Nonce: b.Nonce, SharesJobs: true, Revision: p.state.Revision, Head: p.state.Head,
 			At: time.Now(), TTL: correction.Duration(time.Minute), Mode: b.Mode}
 		if p.onBeat != nil {
 			p.onBeat(b, &l)
@@ -98,6 +98,14 @@ func newPlane(t testing.TB) *plane {
 		p.mu.Unlock()
 	})
 	return p
+}
+
+// answerSync returns a state that continues the one which a gateway holds.
+func answerSync(request []byte, state order.State, signer order.Signer) []byte {
+	var q order.SyncRequest
+	must(0, json.Unmarshal(request, &q))
+	descent := order.Descent{Protocol: order.Protocol, Held: q.Holds, State: state.Position(), Descends: true}
+	return order.WithDescent(must(order.Sign(state, signer)), must(order.Sign(descent, signer)), nil)
 }
 
 func (p *plane) serve(subject string, answer func(bus.Msg) []byte) {

@@ -91,7 +91,7 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 		if got != want {
 			t.Errorf("names: %s\nwant %s", got, want)
 		}
-		knows := order.Knows{Identity: "keys", Surface: "api", Requests: true, Related: true, Previews: true, CheckModels: true, CallModels: true,
+		knows := order.Knows{Identity: "keys", Surface: "api", CheckModels: true, CallModels: true,
 			Pseudonyms: b.Knows.Pseudonyms, Transcripts: order.TranscriptsOff, RecordStore: b.Knows.RecordStore, RecordKeepSeconds: 86_400, RecoveryCheckMillis: 15_000}
 		if b.Knows.Pseudonyms == "" || *b.Knows != knows {
 			t.Errorf("of callers: %+v, want %+v", b.Knows, knows)

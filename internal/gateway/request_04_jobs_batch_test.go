@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"andon/internal/gateway/job"
 	"andon/internal/lib/testx/bubble"
@@ -279,32 +278,6 @@ func TestLongResults(t *testing.T) {
 		p.apply(1, stopLarge) // the results may be from this model
 		if a := ask(t, g, "GET", "/v1/files/file-1/content", "", ""); a.status != 503 {
 			t.Errorf("%d, %d bytes", a.status, len(a.body))
-		}
-	})
-}
-
-// A control plane of release 0.5 neither passes files on nor doubts a stop, so the batch must not keep running.
-func TestStop_CancelsABatchOfAnUnknownModelUnderAnOlderControlPlane(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		p := newPlane(t)
-		s := startSim(t)
-		g := p.start(s, pass)
-		g.jobs.Pace = time.Millisecond
-		request := `{"model":"sim-large","messages":[{"role":"user","content":"` + slow + `"}]}`
-		file := idOf(t, upload(t, g, "batch", line("a", request)))
-		uploaded := p.awaitWork(file, stopped(""))
-		g.jobs.Forget(g.jobs.Find(uploaded.Upstream, file)) // as if another gateway had served the upload
-		batch := idOf(t, newBatch(t, g, file))
-		p.apply(1, stopLarge)
-		p.awaitWork(batch, stopped(order.StopUnknownModel))
-
-		p.mu.Lock()
-		p.onBeat = func(_ order.Beat, lease *order.Lease) { lease.SharesJobs = false }
-		p.mu.Unlock()
-		p.awaitWork(batch, func(w *order.Work) bool { return w.State == order.WorkCancelled })
-		if got := provided(t, s, "/v1/batches/"+batch); !strings.Contains(got, `"cancelled"`) {
-			t.Errorf("at the provider: %s", got)
 		}
 	})
 }

@@ -221,7 +221,7 @@ func TestPreview_CountsByEndpoint(t *testing.T) {
 
 		id := s.apply(1, `{`+hardStop+`,"scope":{"models":["sim-large"]},"reason":"test"}`)
 		s.expect(id, checkOf("request", "2", "sim-large", "hello", acmeKey))
-		if hits, _ := s.g.hits.Report(s.g.current.Load().Policy); !slices.Equal(hits[id].Endpoints, []string{order.EndpointGuardrail}) {
+		if hits := s.g.hits.Report(s.g.current.Load().Policy); !slices.Equal(hits[id].Endpoints, []string{order.EndpointGuardrail}) {
 			t.Errorf("the hit is reported as %+v", hits[id])
 		}
 	})

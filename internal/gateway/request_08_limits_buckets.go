@@ -13,7 +13,7 @@ import (
 type bucket struct {
 	key   limit.Key
 	value string // the user or application, if the limit counts distinct ones
-	past  bool   // it holds counts from an earlier release: they count, but nothing is added
+	past  bool   // it holds counts that release 0.1 stored: they count, but nothing is added
 }
 
 // distinct reports whether a metric counts different values.
@@ -30,7 +30,7 @@ func (g *Gateway) bucketsOf(r *correction.Rule, q *correction.Request) (all []bu
 		for _, u := range countedUsers(q) {
 			own, past := limit.User(r.Counter(), u, q.Org, q.Key), limit.Key{Rule: r.Counter(), Value: u}
 			if all = append(all, bucket{key: own}); own != past {
-				all = append(all, bucket{key: past, past: !g.limits.Mixed()})
+				all = append(all, bucket{key: past, past: true})
 			}
 		}
 		if all == nil {

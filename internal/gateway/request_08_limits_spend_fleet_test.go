@@ -80,7 +80,7 @@ func spendOnFleet(t *testing.T, seed uint64) {
 		gs[i].stop()
 		gs[i].monitors.Close()
 		gs[i].running.Wait()
-		ends[i] = &busEnd{s: old.s, state: old.state, inbox: map[string]chan bus.Msg{}, ctx: old.ctx}
+		ends[i] = &busEnd{s: old.s, answerSync: old.answerSync, inbox: map[string]chan bus.Msg{}, ctx: old.ctx}
 		old.s.mu.Lock()
 		old.s.ends[i], cfg.Bus = ends[i], ends[i]
 		old.s.mu.Unlock()

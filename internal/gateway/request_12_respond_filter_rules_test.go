@@ -38,7 +38,9 @@ func newRuleFilter(t *testing.T, filter string, changes ...func(*correction.Corr
 	return string(text)
 }
 
-func keepOnlyPatterns(c *correction.Correction) { c.Params.Ready = nil }
+func keepOnlyPatterns(c *correction.Correction) {
+	c.Params = correction.Params{Filter: ready.Expand(&c.Params)}
+}
 
 func useShadowMode(c *correction.Correction) { c.Mode = correction.Shadow }
 
@@ -47,7 +49,7 @@ func callShell(command string) string {
 }
 
 func describeRuleHits(g *Gateway, id string) string {
-	hits, _ := g.hits.Report(g.current.Load().Policy)
+	hits := g.hits.Report(g.current.Load().Policy)
 	return hits[id].Rules.Describe()
 }
 
@@ -105,12 +107,7 @@ func TestRuleFilter_WhatDecidesACall(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		s := startHooked(t, nil)
 		onlyGit := func(c *correction.Correction) {
-			c.Params.Filter.Regexps = nil
 			ready.Use(&c.Params, []string{"git"})
-		}
-		withUnknownSet := func(c *correction.Correction) {
-			c.Params.Ready = append(c.Params.Ready, "future")
-			c.Params.Filter.Regexps = append(c.Params.Filter.Regexps, "melt down")
 		}
 		for name, tc := range map[string]struct {
 			filter           string
@@ -121,7 +118,6 @@ func TestRuleFilter_WhatDecidesACall(t *testing.T) {
 			"one set":         {newRuleFilter(t, "", onlyGit), []string{forcePush}, []string{"terraform destroy"}},
 			"own patterns":    {newRuleFilter(t, `"patterns":["deploy"],"regexps":["ship [0-9]"]`), []string{forcePush, "echo deploy", "ship 7"}, []string{mentionPush}},
 			"own arguments":   {newRuleFilter(t, `"arguments":["body"]`), nil, []string{forcePush}},
-			"an unknown set":  {newRuleFilter(t, "", withUnknownSet), []string{forcePush, "melt down"}, []string{mentionPush}},
 		} {
 			t.Log(name)
 			id := s.apply(1, tc.filter)

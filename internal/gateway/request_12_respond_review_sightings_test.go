@@ -48,7 +48,7 @@ func (r *reviewRig) stepInSubagent(g *Gateway, name, tool string) answer {
 
 func (r *reviewRig) wantLapses(g *Gateway, want map[order.LapseCause]int64) {
 	r.Helper()
-	all, _ := g.hits.Report(g.current.Load().Policy)
+	all := g.hits.Report(g.current.Load().Policy)
 	got := map[order.LapseCause]int64{}
 	for _, lapse := range all[r.id].Lapses {
 		got[lapse.Cause] = lapse.Count

@@ -104,7 +104,7 @@ func (r *reviewRig) wantInput(want string) {
 func (r *reviewRig) awaitCounts(want order.SessionReviews) {
 	r.Helper()
 	r.plane.await(fmt.Sprintf("the counts %+v", want), func() bool {
-		all, _ := r.g.hits.Report(r.g.current.Load().Policy)
+		all := r.g.hits.Report(r.g.current.Load().Policy)
 		return all[r.id].Reviews == want
 	})
 }

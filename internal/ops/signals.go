@@ -116,15 +116,6 @@ var SendPrometheus = declare[[]any, api.SignalsTaken](Spec{
 	AcceptsBasic: true,
 })
 
-var SendPrometheusV1 = declare[[]any, api.SignalsTaken](Spec{
-	Route:        "POST /signals/alertmanager/api/v1/alerts",
-	ID:           "sendPrometheusV1",
-	Summary:      "Receive Prometheus alerts at the path that older clients use",
-	Permission:   maySendSignals,
-	Batch:        true,
-	AcceptsBasic: true,
-})
-
 var SendPagerDuty = declare[JSON, api.PagerDutyAnswer](Spec{
 	Route:   "POST /signals/pagerduty",
 	ID:      "sendPagerDuty",

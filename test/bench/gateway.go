@@ -36,7 +36,7 @@ type gatewayConfig struct {
 	DataLimit int `json:"-"` // in bytes; the parent sets it, so that it also holds for older builds
 }
 
-// gatewayRole runs one Andon gateway as `andon gateway` does: callers have keys, and orders
+// gatewayRole runs one Andon gateway as `andon serve gateway` does: callers have keys, and orders
 // come from a control plane over the network.
 func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 	var c gatewayConfig

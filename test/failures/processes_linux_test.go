@@ -109,7 +109,7 @@ func startProcesses(t *testing.T, program, controlSettings string) (*world, *pro
 	w.installation = in
 	in.config = w.describeGateways(provider.URL()) + "  shutdown_delay: 0s\n"
 	in.config += "control:\n  join_secret: a-join-secret-that-is-only-for-tests\n"
-	in.control = in.startProcess("control", in.config+controlSettings+w.startReceivers(),
+	in.control = in.startProcess("serve", "control", in.config+controlSettings+w.startReceivers(),
 		"ANDON_CONTROL_INITIAL_TOKEN="+operatorToken,
 		"ANDON_CONTROL_LISTEN="+address,
 		"ANDON_CONTROL_TLS_MODE=auto",
@@ -156,7 +156,7 @@ func (in *processes) listGateways() []gateway {
 func (in *processes) launchGateway() gateway {
 	requests := findFreeAddress(in.t)
 	admin := findFreeAddress(in.t)
-	p := in.startProcess("gateway", in.config,
+	p := in.startProcess("serve", "gateway", in.config,
 		fmt.Sprint("ANDON_GATEWAY_NAME=gateway-", len(in.gateways)+1),
 		"ANDON_GATEWAY_LISTEN="+requests,
 		"ANDON_GATEWAY_ADMIN="+admin,

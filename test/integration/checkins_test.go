@@ -81,7 +81,7 @@ func TestFetchPolicy_MakesStopsWaitForTheGateway(t *testing.T) {
 		expectExit(t, in, 0, "stop", "sim-large", "--reason", "test", "--yes") // The pod has no policy, so it serves nothing.
 
 		var policy order.PolicyAnswer
-		p.expect("", ops.FetchPolicy.Spec, order.PolicyRequest{Subject: order.SubjectSync}, &policy)
+		p.expect("", ops.FetchPolicy.Spec, order.PolicyRequest{Subject: order.SubjectSync, Data: []byte(`{}`)}, &policy)
 		if len(policy.Data) == 0 {
 			t.Error("the policy is empty")
 		}

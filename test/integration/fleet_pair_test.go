@@ -3,11 +3,9 @@ package integration
 import (
 	"context"
 	"encoding/base64"
-	"encoding/json/v2"
 	"io"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -53,7 +51,6 @@ type pairMember struct {
 	request  string // the ID of the request that it has served
 	stop     func()
 	isFrozen atomic.Bool // It hears nothing, but keeps its lease.
-	isOlder  atomic.Bool // Its heartbeats announce no optional questions.
 }
 
 // Subscribe drops the messages of a frozen gateway.
@@ -63,18 +60,6 @@ func (m *pairMember) Subscribe(subject string, handle func(bus.Msg)) (func(), er
 			handle(msg)
 		}
 	})
-}
-
-// Request rewrites the heartbeats of an older gateway.
-func (m *pairMember) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
-	if strings.HasPrefix(subject, order.SubjectBeat) && m.isOlder.Load() {
-		var beat order.Beat
-		require(0, json.Unmarshal(data, &beat))
-		beat.Knows = &order.Knows{Identity: beat.Knows.Identity, Pseudonyms: beat.Knows.Pseudonyms}
-		beat.Features = slices.DeleteFunc(beat.Features, func(feature string) bool { return feature == order.FeatureDelivery })
-		data = require(json.Marshal(beat))
-	}
-	return m.Bus.Request(ctx, subject, data)
 }
 
 // startPair starts a pair inside a bubble.

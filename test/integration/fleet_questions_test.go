@@ -25,10 +25,6 @@ var pairConditions = map[string]func(*pair){
 	"frozen":  func(p *pair) { p.second.isFrozen.Store(true) },
 	"stale":   (*pair).disconnectSecond,
 	"removed": (*pair).removeSecond,
-	"older": func(p *pair) {
-		p.second.isOlder.Store(true)
-		time.Sleep(pairLease)
-	},
 }
 
 // question is a call of the API that makes the control plane ask gateways.
@@ -40,15 +36,12 @@ type question struct {
 	noGap map[string]string // why a condition leaves no gap
 }
 
-// everyRelease is the noGap of a question that needs no feature.
-var everyRelease = map[string]string{"older": "every release answers it"}
-
 // questions has everything that the control plane asks gateways, except for unreported.
 var questions = []question{
-	{askers: "fleet.Explain", call: "GET /requests/REQUEST-2", gapsIn: "silent", noGap: everyRelease},
-	{askers: "readiness.traffic", call: "GET /readiness/observed", gapsIn: "traffic_gap", noGap: everyRelease},
+	{askers: "fleet.Explain", call: "GET /requests/REQUEST-2", gapsIn: "silent"},
+	{askers: "readiness.traffic", call: "GET /readiness/observed", gapsIn: "traffic_gap"},
 	{askers: "related.ask", call: "GET /requests?like=REQUEST-1", gapsIn: "missing"},
-	{askers: "evidence.askPoints evidence.askPoint", call: `POST /evidence {"models":["sim-large"],"reason":"r"}`, gapsIn: "missing", noGap: everyRelease},
+	{askers: "evidence.askPoints evidence.askPoint", call: `POST /evidence {"models":["sim-large"],"reason":"r"}`, gapsIn: "missing"},
 	{askers: "transcripts.listGateways transcripts.askGateway", call: readSession, gapsIn: "missing"},
 	{askers: "transcripts.searchGateways transcripts.askForPage", call: `POST /transcripts/search {"pattern":"hello","incident":"i-1","reason":"r"}`, gapsIn: "missing"},
 	{askers: "traffic.askGateways", call: "GET /requests", gapsIn: "missing"},
@@ -59,32 +52,30 @@ var questions = []question{
 	{askers: "traffic.listSources", call: "GET /points/gw-2/report"},
 	{askers: "usage.requestDelivery", call: "GET /usage/customers", gapsIn: "missing", noGap: map[string]string{
 		"frozen": "it hears no question, but still delivers its totals", "removed": "it delivered its totals when it shut down"}},
-	{askers: "callers.askForJobs", call: "GET /works", gapsIn: "disconnected", noGap: map[string]string{
-		"older": "every release answers it", "removed": "the control plane has its running jobs",
-		"frozen": "the list counts the gateways that have answered, instead of naming the others"}},
-	{askers: "preview.askAlone preview.countWith", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "missing", noGap: everyRelease},
-	{askers: "preview.askTogether", call: `POST /proposals {"threat":"overload","scope":{"all":true}}`, gapsIn: "missing", noGap: everyRelease},
-	{askers: "fleet.Baseline", gapsIn: "warnings", noGap: map[string]string{"older": "only its answer shows whether a release knows baselines"},
+	{askers: "callers.findJobs", call: "GET /works", gapsIn: "disconnected", noGap: map[string]string{
+		"removed": "the control plane has its running jobs",
+		"frozen":  "the list counts the gateways that have answered, instead of naming the others"}},
+	{askers: "preview.askAlone", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "missing"},
+	{askers: "preview.askTogether", call: `POST /proposals {"threat":"overload","scope":{"all":true}}`, gapsIn: "missing"},
+	{askers: "fleet.Baseline", gapsIn: "warnings",
 		call: `POST /restorations {"corrections":["c-1"],"reason":"r","steps":[{"share":1,"pass":"error_rate <= before.error_rate"}]}`},
 }
 
 // unreported says, for each other function that asks gateways, why no gap can be taken for an answer.
 var unreported = map[string]string{
-	"containment.askGateways":      "A gap makes the counts unknown, which TestCampaign_CountsAreUnknownWithoutAGateway tests.",
-	"preview.AddDetectorTest":      "It only adds a warning to a preview, which names its own gaps.",
-	"preview.addHit":               "It only adds recipients to those of the table of usage, and passes its gaps on to the notice.",
-	"preview.askAboutScripts":      "It looks for doubts, and an incomplete round clears none.",
-	"preview.findOlderWithScripts": "A gateway that does not answer keeps its earlier result.",
-	"registry.ListLosses":          "It asks nobody, and only returns gaps.",
-	"registry.ListStoredLosses":    "It asks nobody, and only returns gaps.",
-	"requeststore.askForBatch":     "A gateway that does not answer keeps its position, and is asked again.",
-	"responses.askForRecords":      "Only a record can fail a stop, and a gateway that may still answer is asked again.",
-	"registry.Ping":                "It only asks who responds.",
-	"appeals.mayGatewayReturn":     "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
-	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",
-	"namedlist.namesOf":            "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
-	"drills.findCheckedGateways":   "It credits only the gateways that confirm a request of the running check.",
-	"fleet.AskAboutPrompts":        "It asks about the present, and any gap keeps a change from counting as gone back. The preview of a rollback names its gaps.",
+	"containment.askGateways":    "A gap makes the counts unknown, which TestCampaign_CountsAreUnknownWithoutAGateway tests.",
+	"preview.AddDetectorTest":    "It only adds a warning to a preview, which names its own gaps.",
+	"preview.addHit":             "It only adds recipients to those of the table of usage, and passes its gaps on to the notice.",
+	"preview.askAboutScripts":    "It looks for doubts, and an incomplete round clears none.",
+	"registry.ListLosses":        "It asks nobody, and only returns gaps.",
+	"registry.ListStoredLosses":  "It asks nobody, and only returns gaps.",
+	"requeststore.askForBatch":   "A gateway that does not answer keeps its position, and is asked again.",
+	"responses.askForRecords":    "Only a record can fail a stop, and a gateway that may still answer is asked again.",
+	"appeals.mayGatewayReturn":   "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
+	"probes.Route":               "It relays a probe through one gateway, and a gap is that probe's error.",
+	"namedlist.namesOf":          "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
+	"drills.findCheckedGateways": "It credits only the gateways that confirm a request of the running check.",
+	"fleet.AskAboutPrompts":      "It asks about the present, and any gap keeps a change from counting as gone back. The preview of a rollback names its gaps.",
 }
 
 func TestQuestions_NameTheirGaps(t *testing.T) {

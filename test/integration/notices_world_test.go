@@ -19,7 +19,6 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
@@ -142,7 +141,7 @@ func (w *noticeWorld) startGateway() {
 }
 
 func (w *noticeWorld) beat(connection *bus.Bus) {
-	beat := order.Beat{Gateway: "gw-1", Boot: "boot", Models: []string{"large"}, Features: append(correction.KnownNeeds(), "stop", "access", "rate", "capability")}
+	beat := order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Boot: "boot", Models: []string{"large"}}
 	if w.observes.Load() {
 		beat.Mode = order.ModeObserve
 	}

@@ -1,8 +1,6 @@
 package integration
 
 import (
-	"bytes"
-	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"io"
@@ -15,7 +13,6 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/gateway"
 	"andon/internal/lib/testx/bubble"
-	"andon/order"
 )
 
 // postAsCodex sends a request in the session thread-1.
@@ -101,25 +98,5 @@ func TestAssessment_HooksAtAnotherGatewayEndTheDoubtAboutScripts(t *testing.T) {
 
 		postAsCodex(t, hooks, key, "/andon/hooks/codex", check)
 		in.awaitVerdict(id, api.VerdictVerified)
-	})
-}
-
-// withoutScripts is the bus of a gateway that passes for one that does not read scripts.
-type withoutScripts struct{ gateway.Bus }
-
-func (b withoutScripts) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
-	return b.Bus.Request(ctx, subject, bytes.Replace(data, []byte(`,"`+order.FeatureScripts+`"`), nil, 1))
-}
-
-func TestAssessment_ScriptsAtAnOlderGateway(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		in, key := startServingFleet(t)
-		in.configure = func(c *gateway.Config) { c.Bus = withoutScripts{c.Bus} }
-		postAsCodex(t, in.gateways("gw-1")[0], key, "/v1/responses", offersScripts)
-		in.awaitRecorded(1)
-		const disable = `{"disable":["tool:view_image"]}`
-		in.expectDoubts(in.apply("capability", disable, `{"orgs":["acme"]}`), api.DoubtOlderGateway)
-		in.expectDoubts(in.apply("capability", disable, `{"orgs":["globex"]}`))
 	})
 }

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -19,7 +18,6 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
-	"andon/order"
 )
 
 // startReviewingFleet returns an installation with hooks, whose detector objects to "upload-it" and fails for "too-long".
@@ -105,28 +103,6 @@ func TestAssessment_UsesTheRealReviewsOfASessionFilter(t *testing.T) {
 		in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
 		in.lift(id)
 		in.awaitAlert(entry.TypeFilterSettled, "is over")
-	})
-}
-
-// withoutLapses is the bus of a gateway whose release does not report lapses.
-type withoutLapses struct{ gateway.Bus }
-
-func (b withoutLapses) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
-	return b.Bus.Request(ctx, subject, bytes.Replace(data, []byte(`,"`+order.FeatureReviewLapses+`"`), nil, 1))
-}
-
-func TestAssessment_DoubtsASessionFilterOnAGatewayThatReportsNoLapses(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		in := startReviewingFleet(t)
-		configure := in.configure
-		in.configure = func(c *gateway.Config) {
-			configure(c)
-			c.Bus = withoutLapses{c.Bus}
-		}
-		in.gateways("gw-1")
-		id := in.apply("capability", `{"filter":{"direction":"output","in":["session"],"detector":"reviewer","action":"block"}}`, `{"orgs":["acme"]}`)
-		in.expectDoubts(id, api.DoubtOlderGateway)
 	})
 }
 

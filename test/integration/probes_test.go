@@ -291,7 +291,7 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 		if w := overview.Waiting[0]; w.Kind != "probe" || w.ID != id || w.Do != v.Next.Command || overview.Corrections[0].Verified.State != verdict.Ineffective {
 			t.Errorf("the overview begins with %+v", w)
 		}
-		if i := callControl[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Ineffective || !strings.Contains(string(require(json.Marshal(i))), "andon corrections suggest") {
+		if i := callControl[api.Incident](in, "GET", "/incidents/"+incident, nil); !i.Corrections[0].Assessment.HasFailed() || !strings.Contains(string(require(json.Marshal(i))), "andon corrections suggest") {
 			t.Errorf("the incident: %+v", i)
 		}
 
@@ -302,24 +302,6 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 		})
 		f.org.Store("")
 		in.await("the end of the finding", func() bool { return len(callControl[api.Probes](in, "GET", "/probes", nil).Findings) == 0 })
-	})
-}
-
-// The ledger's last verdict stays effective when another correction hides the result.
-func TestAnIncidentShowsTheCurrentVerdict(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		in := startProbedFleet(t, controlconfig.Probes{Every: time.Second})
-		in.gateways("gw-1")
-		incident := callControl[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
-		id := callControl[api.Correction](in, "POST", "/corrections", jsontext.Value(
-			`{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m"},"scope":{"orgs":["acme"]},"reason":"r","incident":"`+incident+`"}`)).ID
-		in.entries(id + " effective")
-		in.block("acme", "")
-		in.verdict(id, verdict.Unknown)
-		if got := callControl[api.Incident](in, "GET", "/incidents/"+incident, nil).Corrections[0].Verified; got != verdict.Unknown {
-			t.Errorf("the incident says %s", got)
-		}
 	})
 }
 
@@ -393,7 +375,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 		// The incident and requests for approval say so too, also of a correction that came later.
 		later := in.block("globex", `,"incident":"`+incident+`"`)
 		in.awaitVerdict(later, api.VerdictFailed)
-		if i := callControl[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Bypassed || !strings.Contains(string(require(json.Marshal(i))), later+" is bypassed") {
+		if i := callControl[api.Incident](in, "GET", "/incidents/"+incident, nil); !i.Corrections[0].Assessment.HasFailed() || !strings.Contains(string(require(json.Marshal(i))), later+" is bypassed") {
 			t.Errorf("the incident: %+v", i)
 		}
 		for i, tc := range []struct {

@@ -175,7 +175,7 @@ func TestKeptStops_OnlyFaultyVersionsStayStopped(t *testing.T) {
 		w.ReplaceGateway("gateway-1")
 		w.expectServed("acme", "1 4")
 		w.run("restorations show rs-1", "sim-large-3 stays stopped (c-3)")
-		if reviews := w.run("reviews list", "v-1"); strings.Contains(reviews, "v-2") {
+		if reviews := w.run("approvals reviews list", "v-1"); strings.Contains(reviews, "v-2") {
 			t.Error("a kept stop needs a review:", reviews)
 		}
 		if output, code := w.RunCommand("restore", "i-1", "--preview"); code == 0 || !strings.Contains(output, "--all-versions") {
@@ -192,7 +192,7 @@ func TestKeptStops_OnlyFaultyVersionsStayStopped(t *testing.T) {
 }
 
 func TestKeptStops_HaveTheOriginalsCallersAndFallback(t *testing.T) {
-	for _, callers := range []string{"--org acme", "--except-org initech"} {
+	for _, callers := range []string{"--org acme", "--except org=initech"} {
 		t.Run(callers, func(t *testing.T) {
 			t.Parallel()
 			bubble.Run(t, func(t *testing.T) {

@@ -32,7 +32,7 @@ type processor struct {
 // startProcessor runs Andon with the manual's settings, and with further replacements in them.
 func startProcessor(t testing.TB, replacements ...string) *processor {
 	p := &processor{address: freeAddress(t), sim: freeAddress(t)}
-	startProcess(t, t.TempDir(), nil, andonProgram, "sim", "--listen", p.sim).awaitReady(t, "http://"+p.sim+"/_sim/active")
+	startProcess(t, t.TempDir(), nil, andonProgram, "serve", "sim", "--listen", p.sim).awaitReady(t, "http://"+p.sim+"/_sim/active")
 	p.installation = startAndon(t, pageBlock(t, "envoy.md", "gateway", append(replacements, "10.0.1.1:8083", p.address, "10.0.0.5", "127.0.0.1",
 		"{name: gpt-x}]", "{name: sim-large, fallback: sim-small}, {name: sim-small}, {name: andon-check}]\n  shutdown_delay: 0s\n  drain_timeout: 1s")...))
 	return p

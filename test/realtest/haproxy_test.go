@@ -30,7 +30,7 @@ type balancedGateway struct {
 
 func (g *balancedGateway) start(t *testing.T) {
 	t.Helper()
-	g.process = startProcess(t, g.dir, nil, andonProgram, "gateway", "--config", "andon.yaml", "--data", "data",
+	g.process = startProcess(t, g.dir, nil, andonProgram, "serve", "gateway", "--config", "andon.yaml", "--data", "data",
 		"--gateway-name", g.name, "--gateway-admin", g.admin)
 	g.awaitReady(t, "http://"+g.admin+"/readyz")
 }
@@ -38,13 +38,13 @@ func (g *balancedGateway) start(t *testing.T) {
 // startBalancedGateways runs a control plane, a simulated provider and two gateways with the page's settings.
 func startBalancedGateways(t *testing.T) (*installation, [2]*balancedGateway) {
 	sim, control, bus := freeAddress(t), freeAddress(t), freeAddress(t)
-	startProcess(t, t.TempDir(), nil, andonProgram, "sim", "--listen", sim).awaitReady(t, "http://"+sim+"/_sim/active")
+	startProcess(t, t.TempDir(), nil, andonProgram, "serve", "sim", "--listen", sim).awaitReady(t, "http://"+sim+"/_sim/active")
 	const token = "control: {token: secret-of-the-bus}\n"
 	models := "  upstreams: [{name: sim, wire: all, base_url: 'http://" + sim + "'}]\n  models: [{name: sim-large, upstream: sim}]\n"
 
 	a := &installation{dir: t.TempDir(), control: "http://" + control}
 	writeFile(t, filepath.Join(a.dir, "andon.yaml"), token+"gateway:\n"+models)
-	a.process = startProcess(t, a.dir, nil, andonProgram, "control", "--config", "andon.yaml", "--data", "data",
+	a.process = startProcess(t, a.dir, nil, andonProgram, "serve", "control", "--config", "andon.yaml", "--data", "data",
 		"--control-listen", control, "--set", "control.bus_listen="+bus)
 	var trust string
 	eventually(t, "the control plane prints its key", func() error {

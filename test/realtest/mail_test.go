@@ -57,7 +57,7 @@ func TestMail_OAuthAndASlowFinalReply(t *testing.T) {
 	plan := t.TempDir()
 	writeFile(t, filepath.Join(plan, "plan.yaml"), mailPlan)
 	a.run(t, "plan", "apply", plan, "--reason", "a test of mail")
-	a.tryRun("contacts", "test", "desk") // It reports the full mailbox as a failure.
+	a.tryRun("plan", "contacts", "test", "desk") // It reports the full mailbox as a failure.
 
 	eventually(t, "one mail is sent and the other has failed", func() error {
 		n := runJSON[api.Notice](t, a, "notices", "show", "n-1")

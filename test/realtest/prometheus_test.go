@@ -43,7 +43,7 @@ type monitoredAndon struct {
 
 func startMonitoredAndon(t *testing.T) *monitoredAndon {
 	sim := freeAddress(t)
-	startProcess(t, t.TempDir(), nil, andonProgram, "sim", "--listen", sim)
+	startProcess(t, t.TempDir(), nil, andonProgram, "serve", "sim", "--listen", sim)
 	a := startAndon(t, strings.Replace(prometheusAndonConfig, "SIM", sim, 1))
 	out := a.run(t, strings.Fields(pageBlock(t, "prometheus.md", "token"))[1:]...)
 	m := &monitoredAndon{a, regexp.MustCompile(`ot_[\w-]+`).FindString(out)}

@@ -149,7 +149,7 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 		if out, ok := run(args...); !ok || browser.passwords != passwords {
 			t.Fatalf("andon %v: the password was entered %d times in all, want %d\n%s", args, browser.passwords, passwords, out)
 		}
-		out, _ := run("whoami", "-o", "json")
+		out, _ := run("auth", "whoami", "-o", "json")
 		return decode[operator](t, out)
 	}
 
@@ -174,15 +174,15 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 		return decode[[]struct{ ID string }](t, admin(http.MethodGet, path, ""))[0].ID
 	}
 	admin(http.MethodPut, "/acme/clients/"+idOf("/acme/clients?clientId=andon"), `{"attributes": {"oauth2.device.authorization.grant.enabled": "false"}}`)
-	if out, ok := run("login"); ok || !strings.Contains(out, "andon auth login --browser") {
+	if out, ok := run("auth", "login"); ok || !strings.Contains(out, "andon auth login --browser") {
 		t.Errorf("Without the device flow, andon auth login prints: %s", out)
 	}
 
 	admin(http.MethodDelete, "/acme/users/"+idOf("/acme/users")+"/groups/"+idOf("/acme/groups"), "")
-	if out, ok := run("login", "--browser"); ok {
+	if out, ok := run("auth", "login", "--browser"); ok {
 		t.Errorf("A user without a group has logged in: %s", out)
 	}
-	if out, ok := run("whoami"); ok {
+	if out, ok := run("auth", "whoami"); ok {
 		t.Errorf("The earlier session still works: %s", out)
 	}
 }

@@ -169,7 +169,7 @@ func TestTranscripts_ALongSessionOnTwoGateways(t *testing.T) {
 				}
 			}
 
-			search := append([]string{"requests", "--search", plantedPhrase}, access...)
+			search := append([]string{"requests", "search", plantedPhrase}, access...)
 			matches := runJSON[struct{ Matches []struct{ Session string } }](t, p.installation, search...).Matches
 			if len(matches) != 1 || matches[0].Session != session {
 				t.Errorf("The search found %v, want only %s.", matches, session)

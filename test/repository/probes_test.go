@@ -20,7 +20,6 @@ var probeResultMembers = []string{
 	"andon/internal/control/state.parts.Verdicts",
 	"andon/internal/control/platform/fleet.Probes.Verified",
 	"andon/api.Correction.Verified",
-	"andon/api.IncidentCorrection.Verified",
 	"andon/internal/domain/execution/legalorder.Measure.Verified",
 	"andon/internal/domain/execution/legalorder.Measure.Verdicts",
 }
@@ -58,8 +57,6 @@ var probeResultReaders = []string{
 	"internal/domain/execution/legalorder/shortfall.go",
 
 	// These support control planes that have no assessment.
-	"internal/cli/respond/incidentprint.go",
-	"internal/cli/status/legacy.go",
 }
 
 func TestProbeResult_OnlyTheAssessmentReadsIt(t *testing.T) {

@@ -13,8 +13,8 @@ const (
 	problemPackage = "andon/internal/domain/monitoring/problem"
 	problemType    = "andon/api.WaitingItem"
 
-	// legacyProblemFinder supports the control planes that do not list every problem.
-	legacyProblemFinder = "internal/cli/status/legacy.go"
+	// fallbackProblemFinder serves the operators who may read the gateways, but not the problems.
+	fallbackProblemFinder = "internal/cli/status/problems.go"
 )
 
 // If a client found a problem by itself, the other clients, the API and the alerts would not know of that problem.
@@ -24,7 +24,7 @@ func TestProblems_OnlyTheControlPlaneFindsThem(t *testing.T) {
 	for dir, p := range typedPackages(t) {
 		for _, f := range p.files {
 			file := path.Join(dir, filepath.Base(fset.File(f.Pos()).Name()))
-			isClient := isUnder(dir, "internal/cli", "internal/console") && file != legacyProblemFinder
+			isClient := isUnder(dir, "internal/cli", "internal/console") && file != fallbackProblemFinder
 			for _, at := range listProblemFindings(p.info, f) {
 				found[file]++
 				if isClient {
@@ -33,8 +33,8 @@ func TestProblems_OnlyTheControlPlaneFindsThem(t *testing.T) {
 			}
 		}
 	}
-	if found[legacyProblemFinder] != 1 {
-		t.Errorf("%s finds problems in %d places, want 1", legacyProblemFinder, found[legacyProblemFinder])
+	if found[fallbackProblemFinder] != 1 {
+		t.Errorf("%s finds problems in %d places, want 1", fallbackProblemFinder, found[fallbackProblemFinder])
 	}
 	if found["internal/control/overview/gateways.go"] == 0 {
 		t.Error("no problem was found in the overview, so this test would miss others too")

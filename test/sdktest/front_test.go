@@ -95,7 +95,10 @@ func keep(t *testing.T, dir string, trust order.Trust, control order.Signer, cor
 	ok(t, err)
 	f, err := order.OpenFollower(dir, trust)
 	ok(t, err)
-	ok(t, f.Resync(signed))
+	download := f.BeginDownload()
+	defer download.Close()
+	download.Prepare(signed)
+	ok(t, f.FinishDownload(download, nil))
 	ok(t, f.Persist())
 }
 

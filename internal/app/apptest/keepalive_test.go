@@ -21,7 +21,7 @@ func TestEarlyKeepAlive_DecidesHowALateErrorArrives(t *testing.T) {
 	}{
 		"false":  {"early_keep_alive: false", http.StatusServiceUnavailable, 0, `{"error":`},
 		"true":   {"early_keep_alive: true", http.StatusOK, 2, `data: {"error":`},
-		"absent": {"", http.StatusOK, 2, `data: {"error":`},
+		"absent": {"", http.StatusServiceUnavailable, 0, `{"error":`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

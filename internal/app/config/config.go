@@ -263,16 +263,13 @@ func (c *Config) Given(path string) bool {
 }
 
 // Source returns where the value at a path came from: "default", "andon.yaml:12", "environment
-// ANDON_DATA", "flag --data" or "implied by gateway.keep_alive".
+// ANDON_DATA" or "flag --data".
 func (c *Config) Source(path string) string {
 	if s := c.sources[path]; s != "" {
 		return s
 	}
 	if p, ok := c.places[path]; ok {
 		return fmt.Sprintf("%s:%d", p.Value.File, p.Value.Line)
-	}
-	if path == earlyKeepAlivePath && c.impliesEarlyKeepAlive() {
-		return "implied by " + keepAlivePath
 	}
 	return "default"
 }

@@ -157,7 +157,7 @@ func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 		{"bad duration", "gateway:\n  lease: soon\n", "andon.yaml:2:10: gateway.lease: \"soon\" is not a duration"},
 		{"bad size", "gateway:\n  max_body: 1TB\n", "andon.yaml:2:13: gateway.max_body: \"1TB\" is not a size"},
 		{"tag", "data: !!str x\n", "andon.yaml:1:7: the YAML tag \"!!str\" is not supported"},
-		{"no-break space", "data: a\ngateway:\n  \u00a0lease: 5s\n", "andon.yaml:3:3: ...no-break space (U+00A0)"},
+		{"no-break space", "data: a\ngateway:\n  \u00a0lease: 5s\n", "andon.yaml:3:3: ...\\u00a0lease...did you mean"},
 		{"second document", "data: a\n---\ndata: b\n", "andon.yaml:3:1: the file contains a second YAML document"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

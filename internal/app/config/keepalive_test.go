@@ -1,8 +1,6 @@
 package config
 
 import (
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +8,6 @@ import (
 )
 
 const (
-	impliedWarning  = "gateway.keep_alive: ...status 200...Set gateway.early_keep_alive to false...or to true"
 	noEffectWarning = "gateway.early_keep_alive: ...no effect...Set gateway.keep_alive"
 )
 
@@ -22,19 +19,17 @@ var earlyKeepAliveCases = map[string]struct {
 	warning     string
 }{
 	"neither setting":           {},
-	"only an interval":          {gateway: "keep_alive: 1s", want: true, warning: impliedWarning},
-	"only the default interval": {gateway: "keep_alive: 15s", want: true, warning: impliedWarning},
+	"only an interval":          {gateway: "keep_alive: 1s"},
 	"on with an interval":       {gateway: "keep_alive: 1s, early_keep_alive: true", want: true},
 	"off with an interval":      {gateway: "keep_alive: 1s, early_keep_alive: false"},
 	"on without an interval":    {gateway: "early_keep_alive: true", want: true},
 	"no keep-alives":            {gateway: "keep_alive: 0"},
 	"on without keep-alives":    {gateway: "keep_alive: 0, early_keep_alive: true", want: true, warning: noEffectWarning},
-	"observe mode":              {gateway: "keep_alive: 1s, mode: observe", want: true},
-	"an interval in a variable": {environment: []string{"ANDON_GATEWAY_KEEP_ALIVE", "1s"}, want: true, warning: impliedWarning},
-	"an interval in a flag":     {flags: map[string]string{keepAlivePath: "1s"}, want: true, warning: impliedWarning},
+	"observe mode":              {gateway: "keep_alive: 1s, mode: observe"},
+	"an interval in a variable": {environment: []string{"ANDON_GATEWAY_KEEP_ALIVE", "1s"}},
+	"an interval in a flag":     {flags: map[string]string{keepAlivePath: "1s"}},
 	"off in a variable":         {gateway: "keep_alive: 1s", environment: []string{"ANDON_GATEWAY_EARLY_KEEP_ALIVE", "false"}},
 	"off in a flag":             {gateway: "early_keep_alive: true", flags: map[string]string{earlyKeepAlivePath: "false"}},
-	"an empty variable":         {gateway: "keep_alive: 1s", environment: []string{"ANDON_GATEWAY_EARLY_KEEP_ALIVE", ""}, want: true, warning: impliedWarning},
 }
 
 // loadGatewaySection loads a file that has only these members of the gateway section, and the other sources of o.
@@ -73,57 +68,6 @@ func TestEarlyKeepAlive_ValueAndWarning(t *testing.T) {
 				t.Errorf("the warnings are %v, want only %q", warnings, tc.warning)
 			}
 		})
-	}
-}
-
-func TestEarlyKeepAlive_PrintedFileBehavesLikeTheOriginal(t *testing.T) {
-	t.Parallel()
-	sources := regexp.MustCompile(`(?m) +# .*$`)
-	for name, tc := range earlyKeepAliveCases {
-		t.Run(name, func(t *testing.T) {
-			original := loadGatewaySection(t, tc.gateway, Options{Lookup: env(tc.environment...), Flags: tc.flags})
-			printed := printToString(t, original)
-			copied, err := Load(Options{File: write(t, printed)})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if copied.Gateway.EarlyKeepAlive != tc.want {
-				t.Errorf("in the printed file, early_keep_alive is %v, want %v", copied.Gateway.EarlyKeepAlive, tc.want)
-			}
-			if warnings := copied.Warnings(); len(warnings) > 0 && tc.warning != noEffectWarning {
-				t.Errorf("the printed file has the warnings %v", warnings)
-			}
-			again := printToString(t, copied)
-			if sources.ReplaceAllString(again, "") != sources.ReplaceAllString(printed, "") {
-				t.Errorf("the printed file\n%s\nis printed as\n%s", printed, again)
-			}
-		})
-	}
-}
-
-func TestEarlyKeepAlive_ImpliedValueIsNotCalledTheDefault(t *testing.T) {
-	t.Parallel()
-	for members, want := range map[string]string{"": "default", "keep_alive: 1s": "implied by gateway.keep_alive"} {
-		got := loadGatewaySection(t, members, Options{}).Source(earlyKeepAlivePath)
-		if got != want {
-			t.Errorf("with %q, the source is %q, want %q", members, got, want)
-		}
-	}
-}
-
-// A reload asks for a restart if Changed lists the setting.
-func TestEarlyKeepAlive_ChangesOnlyWithItsEffect(t *testing.T) {
-	t.Parallel()
-	running := loadGatewaySection(t, "keep_alive: 15s", Options{})
-	for members, want := range map[string][]string{
-		"keep_alive: 15s, early_keep_alive: true":  nil,
-		"keep_alive: 15s, early_keep_alive: false": {earlyKeepAlivePath},
-		"": {earlyKeepAlivePath},
-	} {
-		got := running.Changed(loadGatewaySection(t, members, Options{}))
-		if !slices.Equal(got, want) {
-			t.Errorf("with %q, the changes are %v, want %v", members, got, want)
-		}
 	}
 }
 

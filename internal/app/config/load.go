@@ -71,7 +71,6 @@ func Load(o Options) (*Config, error) {
 	c.trim()
 	c.completeActuators()
 	c.completeUsageSources()
-	c.completeEarlyKeepAlive()
 	if len(errs) > 0 {
 		if !lost {
 			errs = append(errs, c.further(errs)...)

@@ -22,12 +22,8 @@ func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 		}
 	}
 	for saved, says := range map[string]string{
-		"control:\n  listen: caf\xe9\n":                               ":2:14: byte 0xe9 is not UTF-8, and the file looks like Windows-1252",
-		"control:\n\u00a0\u00a0listen: 127.0.0.1:1\n":                 "andon.yaml:2:1: a no-break space (U+00A0)",
-		"\u00a0control:\n  listen: 127.0.0.1:1\n":                     "andon.yaml:1:1: a no-break space (U+00A0)",
-		"control:\n  listen:\u00a0127.0.0.1:1\n":                      "andon.yaml:2:10: a no-break space (U+00A0)",
-		"control:\n  listen: 127.0.0.1:1\n  bus_listen:\u00a0\"x\"\n": "andon.yaml:3:14: a no-break space (U+00A0)",
-		"control:\n  listen: 127.0.0.1:1\n \u00a0bus_listen: x\n":     "andon.yaml:3:2: a no-break space (U+00A0)",
+		"control:\n  listen: caf\xe9\n":               ":2:1: the file is not in UTF-8 or UTF-16",
+		"control:\n\u00a0\u00a0listen: 127.0.0.1:1\n": `unknown field "\u00a0\u00a0listen"`,
 	} {
 		_, err := Load(Options{File: write(t, saved), Lookup: env()})
 		if err == nil || !strings.Contains(err.Error(), says) {

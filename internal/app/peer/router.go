@@ -180,7 +180,7 @@ func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Metho
 // Fail answers with an error of the API.
 func Fail(w http.ResponseWriter, code, detail string) {
 	p := api.NewProblem(code, detail)
-	w.Header().Set("Content-Type", "application/problem+json")
+	api.SetProblemHeaders(w.Header())
 	w.Header().Set("Cache-Control", "no-store")
 	if p.Retry = p.Retry && code != "leader_lost"; p.Retry {
 		w.Header().Set("Retry-After", "1")

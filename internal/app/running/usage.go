@@ -56,7 +56,7 @@ func (p *Process) fetch(ctx context.Context, path string) ([]byte, error) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("process %d responded to %s with status %s, so it may be an older release of Andon without this endpoint", p.PID, path, resp.Status)
+		return nil, fmt.Errorf("process %d responded to %s with status %s", p.PID, path, resp.Status)
 	}
 	return io.ReadAll(resp.Body)
 }

@@ -9,8 +9,8 @@ import (
 	"andon/internal/ops"
 )
 
-// sendAs is ops.Send for a body that the operation's type cannot express. That type would either add zero values,
-// which earlier control planes may reject, or change a duration before the control plane has checked it.
+// sendAs is ops.Send for a body that the operation's type cannot express. That type would add zero values,
+// or change a duration before the control plane has checked it.
 func sendAs[In, Out any](op ops.Op[In, Out], body any) ops.Request[Out] {
 	return ops.Request[Out]{Message: &ops.Message{Spec: op.Spec, Body: body}}
 }

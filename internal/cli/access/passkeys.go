@@ -88,8 +88,8 @@ func fetchPasskeyOrigin(ctx context.Context, cl *term.Client) (string, error) {
 	return settings.Origin, nil
 }
 
-// requiresPasskey reports whether control.require_passkey is set. It ignores errors, because earlier control planes
-// lack the route, and because the control plane enforces the setting itself.
+// requiresPasskey reports whether control.require_passkey is set. It ignores errors, because the control plane
+// enforces the setting itself.
 func requiresPasskey(ctx context.Context, cl *term.Client) bool {
 	settings, err := term.Do(ctx, cl, ops.Call(ops.GetPasskeySettings))
 	return err == nil && settings.Required

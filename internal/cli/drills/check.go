@@ -45,7 +45,6 @@ func (c *command) checkCmd() *cobra.Command {
 	var o checkOptions
 	cmd := &cobra.Command{
 		Use: "check URL", Short: "Test whether another gateway enforces Andon's corrections", Args: term.Exactly(1),
-		SuggestFor: []string{"check"},
 		Long: `Test a gateway such as Envoy or LiteLLM from outside, to see what it does when Andon stops a model.
 URL is the gateway's OpenAI base URL, including /v1. Agent hooks need no check, because probes and
 halt drills test them.

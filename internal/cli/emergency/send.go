@@ -100,7 +100,7 @@ type sendResult struct {
 	} `json:"instead,omitempty"` // callers of Model get an answer from By
 	Warnings []string `json:"warnings,omitempty"`
 	Gaps     []string `json:"gaps,omitempty"`     // how the gateway departs from the order
-	Enforces *bool    `json:"enforces,omitempty"` // false: it refuses no requests at all; nil: an earlier release does not say
+	Enforces *bool    `json:"enforces,omitempty"` // false: it refuses no requests at all; nil: it has not answered
 	Error    string   `json:"error,omitempty"`
 	Code     string   `json:"code,omitempty"` // of the error: bad_signature, malformed, expired, adopted, id_in_use
 
@@ -178,10 +178,6 @@ func (c *command) printSendResult(r *sendResult) {
 		c.Printf("The gateway at %s %s emergency order %s. It ended %s and responded in %s.\n", r.Gateway, enforcing, r.ID, words.Plural(r.Cut, "running request"), words.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
 		for _, gap := range r.Gaps {
 			c.Printf("  %s %s\n", term.Warning, term.Prose(gap))
-		}
-		if r.Enforces == nil {
-			c.Printf("  %s This gateway runs an older version of Andon, which does not say whether it is in observe mode. "+
-				"Send a request to check that it is refused.\n", term.Warning)
 		}
 		if len(r.Unknown) > 0 {
 			c.Printf("  %s The emergency order has NO EFFECT on %s, because this gateway has no such model, version or alias. Check the spelling.\n",

@@ -86,9 +86,8 @@ func (c *command) emergencySignCmd() *cobra.Command {
 plane. You need only the signing key. An emergency order can add a restriction, but cannot lift one.
 
 Choose one action: --stop, --block, --disable, --kind with --params, or --correction. Name API keys
-with --key-id. The scope cannot contain pseudonyms or agent sessions. Deliver the file with
-"andon emergency send" before --valid runs out. The correction then stays active until --for runs
-out or you lift it.`,
+with --key-id. Deliver the file with "andon emergency send" before --valid runs out. The correction
+then stays active until --for runs out or you lift it.`,
 		Example: `  andon emergency sign --key emergency.key --stop L3 --model sim-large --reason "out of control" -f order.json
   andon emergency sign --key emergency.key --kind access --params '{"mode":"block"}' --org acme --reason "stolen key" -f order.json`,
 		Args: cobra.NoArgs,
@@ -144,39 +143,21 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if _, err := order.NewEmergency(by, c.Now(), time.Duration(window), one); err != nil {
 		return term.Usagef("", "%v", err)
 	}
-	if one.UsesPseudonyms() || one.Scope.Sessions != nil {
-		return term.Usagef("", "An emergency order cannot target a pseudonym or an agent session, because older gateways cannot read those. Use a user name, an API key ID or an organization instead.")
-	}
 	if one.ReachedMore { // Validate allows it, since the control plane overwrites it
 		return term.Usagef("", "Remove the field reached_more from the correction, because only the control plane can set it.")
 	}
 	if one.Covers != nil {
 		return term.Usagef("", "Remove the field covers from the correction, because only the control plane can set it.")
 	}
-	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
-	// that it cannot read. So it is written in a form that every release can read.
 	for f, text := range one.Texts() {
 		if *text != "" && !f.InOrders {
 			c.Eprintf("%s Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n",
 				term.Warning, f.Label)
 		}
 	}
-	if one.IsSpendLimit() {
-		return term.Usagef("Limit total_tokens, or block the caller.", "An emergency order cannot set a spend limit, because gateways of every release must be able to read it.")
-	}
-	if one.Params.Ready != nil {
-		c.Eprintf("%s Gateways of every release must be able to read an emergency order, so it has the sets' patterns instead of the built-in rules.\n", term.Warning)
-	}
 	meant := one.Title()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)
-	one.Needs = append(correction.NeedsOf(&one), correction.NeedsVerifiedLists)
-	plain, beyond := correction.StandIn(&one, nil)
-	one = *plain
-	all := []correction.Correction{one}
-	if older := one.ForOlder(); older != nil {
-		all = append(all, *older)
-	}
-	em, err := order.NewEmergency(by, c.Now(), time.Duration(window), all...)
+	em, err := order.NewEmergency(by, c.Now(), time.Duration(window), one)
 	if err != nil {
 		return term.Usagef("", "%v", err)
 	}
@@ -195,9 +176,6 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 		return c.JSON(map[string]any{"id": em.ID, "file": e.file, "key": signer.Public().ID(), "not_after": em.NotAfter})
 	}
 	c.Printf("Signed emergency order %s (%s). It has no effect until you send it.\n", em.ID, meant)
-	if beyond != nil {
-		c.PrintWarning("To stay compatible with older gateways, the emergency order %s.", strings.Join(beyond, ", and "))
-	}
 	if one.Kind == correction.Stop && one.Fallback == "" {
 		c.Printf("If the stopped model has another model as its fallback, gateways send its requests there. To refuse them instead, sign with --fallback none.\n")
 	}

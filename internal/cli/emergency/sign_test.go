@@ -9,7 +9,7 @@ import (
 
 func TestOrdersAreReadAsEditorsSaveThem(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "order.json")
-	for text, want := range map[string]string{"{}": "", "\ufeff{}": "", "{\"a\":\"caf\xe9\"}": "Windows-1252"} {
+	for text, want := range map[string]string{"{}": "", "\ufeff{}": "", "{\"a\":\"caf\xe9\"}": "not in UTF-8"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

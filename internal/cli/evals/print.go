@@ -26,7 +26,7 @@ func (c *command) printCase(v *api.EvaluationView) {
 	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
 	term.Row(c.Command, "Fix", fix)
 	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request")+" on the old version")
-	if v.FixRuns > 0 { // An older control plane has no rate.
+	if v.FixRuns > 0 {
 		term.Row(c.Command, "To pass", fmt.Sprintf("%d runs of the fix without a failure, for a failure rate below %s", v.FixRuns, plan.FailureRate(v.AcceptableRate)))
 	}
 	term.Row(c.Command, "Replays", strings.Join(v.From, ", "))
@@ -52,7 +52,7 @@ func (c *command) printAdvice(ctx context.Context, v *api.EvaluationView) {
 	if step != nil && step.Action.Is(words.AddCorrection) {
 		c.PrintHint("A pass counts only for the corrections of %s. To add one that is missing: %s", v.Incident, step.Action)
 	}
-	action := cmp.Or(v.Action, v.Unblock) // An older control plane has no advice.
+	action := v.Action
 	switch {
 	case step != nil && step.Action.Command() == action.Command():
 		c.PrintStep(step, "")

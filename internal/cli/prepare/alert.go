@@ -93,7 +93,7 @@ func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 	if e.Configured {
 		note = cmp.Or(note, "set in control.alerts")
 	}
-	kind := string(cmp.Or(e.Kind, api.AlertWebhook)) // Older control planes have only webhooks.
+	kind := string(e.Kind)
 	if e.Details {
 		kind += " (details)"
 	}

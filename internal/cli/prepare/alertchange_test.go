@@ -16,7 +16,7 @@ func TestDecodeSecret(t *testing.T) {
 	for saved, want := range map[string]string{
 		"\r\n":                         "is empty",
 		"hidden\nhidden":               "more than one line",
-		"hidden\xe4 ":                  "not UTF-8",
+		"hidden\xe4 ":                  "not in UTF-8",
 		strings.Repeat("hidden", 1000): "4096 bytes",
 	} {
 		_, err := decodeSecret(strings.NewReader(saved))

@@ -6,7 +6,6 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -303,10 +302,6 @@ func fetchRestrictions(ctx context.Context, cl *term.Client, p *plan.Plan) ([]st
 		return nil, err
 	}
 	preview, err := term.Do(ctx, cl, ops.Send(ops.PreviewPlan, api.NewPlan{Plan: canonical}))
-	problem, isProblem := errors.AsType[*term.Problem](err)
-	if isProblem && (problem.Status == http.StatusNotFound || problem.Status == http.StatusMethodNotAllowed) { // an older control plane
-		return []string{"After this, you may be unable to lift corrections or change the plan without a second operator."}, nil
-	}
 	return preview.Restrictions, err
 }
 

@@ -89,7 +89,7 @@ func (c *command) runTerms(cmd *cobra.Command, o *termsOptions) error {
 	return nil
 }
 
-var errNoDraft = errors.New("there are no terms to draft, because no plan has been applied or the control plane runs an earlier release")
+var errNoDraft = errors.New("there are no terms to draft, because no plan has been applied")
 
 // errNotPublished is for a customer, who cannot apply a plan.
 var errNotPublished = errors.New("there are no terms to read, because the provider has not published any yet. Ask the provider for them")

@@ -65,11 +65,9 @@ with its signing key. To detect that, compare the log with something that you st
 	f.StringVar(&o.file, "ledger", "", "path of the audit log database, if it is not in the data folder")
 	f.StringVar(&o.key, "public-key", "", "`file` with the audit log's public key (default: the key in the data folder)")
 	o.assurance.addFlags(cmd)
-	f.StringVar(&o.assurance.checkpoint, "trusted", "", "alias of --checkpoint")
-	f.Lookup("trusted").Hidden = true
 	f.StringVar(&o.assurance.export, "export", "", "exported audit log `file` to verify instead of the database")
-	term.MustNotRepeat(cmd, "data", "ledger", "public-key", "trusted", "export")
-	term.MustNotBeEmpty(cmd, "public-key", "trusted", "export")
+	term.MustNotRepeat(cmd, "data", "ledger", "public-key", "export")
+	term.MustNotBeEmpty(cmd, "public-key", "export")
 	return cmd
 }
 

@@ -163,7 +163,7 @@ var nextSteps = []struct {
 	verb words.Verb
 	fits func(*api.Recovered) bool
 }{
-	{"To keep the changes made after the backup", words.Adopt, func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
+	{"To keep the changes made after the backup", words.Adopt, func(r *api.Recovered) bool { return !r.Ended }},
 	{"To end the corrections that had already ended after the backup", words.Drop, func(r *api.Recovered) bool { return r.Ended }},
 	{"To undo the changes made after the backup instead", words.Drop, func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
 	{"To make the revoked API keys work again instead", words.Drop, func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
@@ -211,9 +211,6 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 	for _, r := range l.Recovered {
 		if r.Approval != "" {
 			c.Printf("A request to undo the recovered change %s is waiting for approval: %s\n", r.ID, words.ShowApproval.On(r.Approval))
-		}
-		if r.StandIn != "" {
-			c.Printf("%s: %s\n", term.Prose(r.StandIn), words.Drop.On(r.ID))
 		}
 		c.printBeside(r)
 	}

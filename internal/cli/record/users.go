@@ -84,18 +84,14 @@ Andon repeats the erasure if you restore an older backup.`,
 
 func (c *command) printUserErasure(v *api.UserErasure) {
 	isInStore := func(remaining api.RemainingCopy) bool { return remaining.Kind == api.RemainsInStore }
-	if v.Remains != nil && slices.ContainsFunc(*v.Remains, isInStore) {
+	if slices.ContainsFunc(v.Remains, isInStore) {
 		c.Printf("The erasure of user %s has started, but is not complete. To see whether it has finished, run: %s\n", v.User, showRetention.With())
 	} else {
 		c.Printf("Erased any name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
 	}
 	c.Printf("Andon has not checked that this user had any data, so make sure that you spelled the ID correctly.\n")
-	if v.Remains == nil {
-		c.PrintWarning("The control plane is too old to name the copies that remain. Check your evals and the system prompts in snapshots, and repeat the erasure if you restore a backup.")
-		return
-	}
 	c.Printf("These copies may remain:\n")
-	for _, remaining := range *v.Remains {
+	for _, remaining := range v.Remains {
 		c.Printf("  %s\n", remaining.Detail)
 		if remaining.Action != nil {
 			c.Printf("    To delete it: %s\n", remaining.Action)

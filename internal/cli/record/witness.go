@@ -14,6 +14,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/keyfile"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/witness"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -54,9 +55,9 @@ func (a *assurance) refuseForExtract() error {
 }
 
 // normalizeCheckpoint undoes what an editor does to a checkpoint that an auditor pastes from a readiness
-// report: a byte order mark, CRLF line endings, and missing or extra line feeds at either end.
+// report: CRLF line endings, and missing or extra line feeds at either end.
 func normalizeCheckpoint(data []byte) []byte {
-	text := strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
+	text := strings.ReplaceAll(string(data), "\r\n", "\n")
 	return []byte(strings.TrimSpace(text) + "\n")
 }
 
@@ -64,6 +65,9 @@ func normalizeCheckpoint(data []byte) []byte {
 func (c *command) readVerifyOptions(a *assurance) (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		o.Trusted, err = bounded.ReadFile(a.checkpoint, maxCheckpointFile)
+		if err == nil {
+			o.Trusted, err = textfile.Decode(o.Trusted)
+		}
 		if err != nil {
 			hint := term.Textf("To get a checkpoint, save the output of: %s", printCheckpoint.With())
 			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), hint)

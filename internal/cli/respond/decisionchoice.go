@@ -109,7 +109,7 @@ func (c *command) makeDecision(cmd *cobra.Command, args []string, o choiceOption
 			choice.ReviewBy = at
 		}
 	}
-	request := term.SendSparse(ops.MakeDecision, choice, args[0]).WithFlag("break_glass", o.glass).WithQuery(o.evidence.Values())
+	request := ops.Send(ops.MakeDecision, choice, args[0]).WithFlag("break_glass", o.glass).WithQuery(o.evidence.Values())
 	return c.sendChoice(cmd.Context(), request, limit)
 }
 

@@ -78,7 +78,6 @@ title, severity and subject from the case. Without any severity or harm, Andon a
 	f.StringSliceVar(&o.spec.Cases, "case", nil, "IDs of the `cases` that led to the incident")
 	f.StringSliceVar(&o.spec.Corrections, "correction", nil, "IDs of existing `corrections` to add to the incident")
 	f.StringVar(&o.spec.Commander, "lead", "", "`operator` who leads the incident (default: you)")
-	addCommanderAlias(cmd)
 	f.BoolVar(&o.finding, "finding", false, "record a finding that has not caused harm yet")
 	f.BoolVar(&o.exercise, "exercise", false, "mark the incident as an exercise; this cannot be changed later")
 	f.StringSliceVar(&o.spec.Subject.Models, "model", nil, "affected `models`")
@@ -118,11 +117,6 @@ func (c *command) createIncident(cmd *cobra.Command, args []string, o incidentOp
 		c.UnknownModels(cmd.Context(), spec.Subject.Models)
 		return nil
 	})
-}
-
-// addCommanderAlias keeps --commander as a hidden spelling of --lead.
-func addCommanderAlias(cmd *cobra.Command) {
-	cmd.Flags().VarPF(cmd.Flags().Lookup("lead").Value, "commander", "", "same as --lead").Hidden = true
 }
 
 // titleOf returns the title of an incident: the one that was given, or that of its triage case.

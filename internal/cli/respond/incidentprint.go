@@ -108,8 +108,6 @@ func (p incidentPage) addCorrections() {
 		parts := []term.Text{term.Textf("%s  %s", x.ID, x.Says+stoprows.DescribeCopies(x.Copies))}
 		if x.Assessment != nil {
 			parts = append(parts, term.TextOf(term.Status(term.DescribeVerdict(x.Assessment.Verdict, x.NoMatchYet))))
-		} else if x.Verified != "" { // The control plane is older.
-			parts = append(parts, term.Textf("probes: %s", term.ProbeResult(x.Verified)))
 		}
 		if x.Owner != "" {
 			parts = append(parts, term.Textf("(owner: %s)", p.Person(x.Owner)))

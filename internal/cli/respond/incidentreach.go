@@ -93,8 +93,7 @@ func (c *command) printReachAndTold(v *api.Incident) {
 }
 
 // isLookBack reports whether a step lists the callers from before an incident. Only the incident's summary shows it.
-// An older control plane suggests a list of requests.
-func isLookBack(step api.Step) bool { return step.Action.Is(words.ListCustomers, words.ListRequests) }
+func isLookBack(step api.Step) bool { return step.Action.Is(words.ListCustomers) }
 
 // listOtherSteps returns the steps that every command on an incident prints before the next step.
 func listOtherSteps(v *api.Incident) []api.Step {

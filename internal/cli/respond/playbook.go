@@ -213,7 +213,7 @@ func (c *command) runPlaybook(cmd *cobra.Command, args []string, file string, a 
 			return err
 		}
 	}
-	return c.changeRunAndWait(cmd, term.SendSparse(ops.StartRun, run), a.wait)
+	return c.changeRunAndWait(cmd, ops.Send(ops.StartRun, run), a.wait)
 }
 
 // readPlaybook reads one playbook from a file and rejects unknown fields.
@@ -265,7 +265,7 @@ func (c *command) applyContainment(cmd *cobra.Command, name string, a asked, yes
 	}
 	return c.changeRunOrAsk(cmd, a.wait, yes, func(acceptsSubstitute bool) ops.Request[api.Run] {
 		run.AcceptOlder = acceptsSubstitute
-		return term.SendSparse(ops.ApplyStopGap, run, name)
+		return ops.Send(ops.ApplyStopGap, run, name)
 	})
 }
 

@@ -117,7 +117,7 @@ func (c *command) changeRun(cmd *cobra.Command, v *runVerb, args []string, o run
 	}
 	newRequest := func(acceptsSubstitute bool) ops.Request[api.Run] {
 		step.AcceptOlder = acceptsSubstitute
-		return term.SendSparse(v.op, step, id)
+		return ops.Send(v.op, step, id)
 	}
 	switch {
 	case v.name == "confirm":
@@ -231,7 +231,7 @@ func (c *command) decideAndConfirm(cmd *cobra.Command, id string, decision api.R
 		return c.changeRunAndWait(cmd, ops.Call(ops.GetRun, id), wait)
 	}
 	return c.changeRunOrAsk(cmd, wait, false, func(acceptsSubstitute bool) ops.Request[api.Run] {
-		return term.SendSparse(ops.ConfirmStep, api.RunStep{Step: chosen.Name, Note: decision.Reason, AcceptOlder: acceptsSubstitute}, id)
+		return ops.Send(ops.ConfirmStep, api.RunStep{Step: chosen.Name, Note: decision.Reason, AcceptOlder: acceptsSubstitute}, id)
 	})
 }
 

@@ -33,7 +33,6 @@ func (c *command) recordCmd(kind *kinds.Kind, v *recordVerb) *cobra.Command {
 		case "owner", "due", "operator", "team", "role": // an empty value removes it
 			term.EmptyMeans(cmd, f.name)
 		case "lead":
-			addCommanderAlias(cmd)
 		}
 	}
 	term.CheckIDsIn(cmd, "ref", "for", "against")
@@ -92,7 +91,7 @@ func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, er
 		return nil, err
 	}
 	for i, f := range r.verb.flags {
-		if !cmd.Flags().Changed(f.name) && (f.name != "lead" || !cmd.Flags().Changed("commander")) {
+		if !cmd.Flags().Changed(f.name) {
 			continue
 		}
 		value := r.values[i]

@@ -46,7 +46,7 @@ func TestFilesAreReadAsEditorsSaveThem(t *testing.T) {
 		if marked, err := read("\ufeff" + tc.text); err != nil || marked != plain {
 			t.Errorf("%s with a byte-order mark: %q, %v; want %q", name, marked, err, plain)
 		}
-		if _, err := read("{\"a\":\"caf\xe9\"}"); err == nil || !strings.Contains(err.Error(), "Windows-1252") {
+		if _, err := read("{\"a\":\"caf\xe9\"}"); err == nil || !strings.Contains(err.Error(), "not in UTF-8") {
 			t.Errorf("%s in Windows-1252: %v", name, err)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -158,7 +157,7 @@ func (c *command) printImpactSummary(p *api.Preview) (column string) {
 	}
 	row := func(n *int64, outcome string) {
 		if count(n) > 0 {
-			c.Printf("  %s %s\n", pad(words.Number(*n), len(words.Number(p.Coverage.Recorded))), outcome)
+			c.Printf("  %*s %s\n", len(words.Number(p.Coverage.Recorded)), words.Number(*n), outcome)
 		}
 	}
 	if verb == "affected" {
@@ -233,7 +232,7 @@ func (c *command) printCoverage(v *api.Coverage) {
 	if v.Lost > 0 {
 		c.Printf("%s\n", term.Caution("The figures leave out "+words.Plural(v.Lost, "request")+" that the gateways had no space to record."))
 	}
-	for _, n := range v.DescribeNotes() {
+	for _, n := range v.Notes {
 		c.Printf("%s\n", term.Faint(term.Tidy(words.Sentence(n))))
 	}
 }
@@ -298,8 +297,4 @@ func drawBar(share float64) term.Text {
 	}
 	n = max(0, min(n, width))
 	return term.Textf("%s%s", term.Alarm(strings.Repeat("█", n)), term.Faint(strings.Repeat("·", width-n)))
-}
-
-func pad(text string, width int) string {
-	return strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text))) + text
 }

@@ -20,7 +20,7 @@ import (
 
 // printTrial says what the same command would need or do without --preview, and reports whether it is worth running.
 func (c *command) printTrial(t *api.Trial) bool {
-	if t == nil { // an earlier control plane does not say
+	if t == nil {
 		return true
 	}
 	who := fmt.Sprintf("%s with the role %s", words.Plural(int64(t.Approvals), "other operator"), words.Either(authority.SetOf(t.Approvers...).Names()))
@@ -83,7 +83,7 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, ask api.Change
 		if ask.Do == "lift" {
 			ask.Also = slices.Concat(ids[:i], ids[i+1:])
 		}
-		request := term.SendSparse(ops.PreviewChange, ask, id).WithFlag("break_glass", glass)
+		request := ops.Send(ops.PreviewChange, ask, id).WithFlag("break_glass", glass)
 		if c.Output == "json" {
 			if err := c.printSortedJSON(ctx, cl, request.Message); err != nil {
 				return err
@@ -147,9 +147,6 @@ func (c *command) printChangePreview(ctx context.Context, cl *term.Client, id, d
 		for _, w := range p.Now.Reach.Warnings {
 			c.PrintWarning("%s", term.Prose(w.Detail))
 		}
-	}
-	if do == "lift" && p.Changes == nil { // An earlier control plane does not say what remains.
-		c.Remaining(ctx, cl, []api.Correction{v})
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (o *options) add(cmd *cobra.Command) {
 		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
 	}
 	f.StringVar(&o.lasting, "for", "", "how long the correction lasts, such as 2h or 7d (default: until you lift it)")
-	addRemindIn(cmd, &o.reviewIn, "when to ask whether the correction is still needed, such as 2h (default 24h without --for)")
+	cmd.Flags().StringVar(&o.reviewIn, "remind-in", "", "when to ask whether the correction is still needed, such as 2h (default 24h without --for)")
 	f.StringVar(&o.start, "start", "", "when the correction starts, such as 10m or \"tomorrow 12:00\" (default: now)")
 	f.Var(&term.ShareValue{To: &o.share, Flag: "share"}, "share", "restrict only a fixed sample of the callers in scope, such as 0.1 or 10%")
 	f.BoolVar(&o.shadow, "shadow", false, "only count the requests that would be affected, without restricting them")
@@ -52,13 +52,6 @@ func (o *options) add(cmd *cobra.Command) {
 	f.BoolVar(&o.unheld, "override-hold-down", false, "do not move dependent systems to their fallback model first; explain why in --reason")
 	o.evidence.Add(cmd)
 	term.AddWait(cmd, &o.wait)
-}
-
-// addRemindIn adds --remind-in, and its earlier name as a hidden flag.
-func addRemindIn(cmd *cobra.Command, value *string, usage string) {
-	cmd.Flags().StringVar(value, "remind-in", "", usage)
-	cmd.Flags().StringVar(value, "review-in", "", usage)
-	_ = cmd.Flags().MarkHidden("review-in")
 }
 
 // correct builds the command of a verb.
@@ -117,25 +110,16 @@ func (c *command) runDraft(cmd *cobra.Command, v *verb, o *options, d *term.Draf
 		return err
 	}
 	if o.preview {
-		err = c.preview(cmd, cl, d, o.glass)
-		if c.fallBackToPatterns(err, d) {
-			err = c.preview(cmd, cl, d, o.glass)
-		}
-		return term.NotYet(err, cmd.Name(), d.Params)
+		return c.preview(cmd, cl, d, o.glass)
 	}
 	o.withCommon = c.addCommonFlag(cmd)
 	if !c.confirmPromptFilter(ctx, cl, d, o.yes) {
 		return c.reportCanceled()
 	}
-	needsConsent := c.asks(d, o.yes) || c.stricter(ctx, cl, d, o.yes)
-	if needsConsent && !c.agreed(ctx, cl, d) {
+	if c.asks(d, o.yes) && !c.agreed(ctx, cl, d) {
 		return c.reportCanceled()
 	}
-	err = c.applyOrAsk(ctx, cl, d, o, wait)
-	if c.fallBackToPatterns(err, d) {
-		err = c.applyOrAsk(ctx, cl, d, o, wait)
-	}
-	return term.NotYet(err, cmd.Name(), d.Params)
+	return c.applyOrAsk(ctx, cl, d, o, wait)
 }
 
 func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error) {
@@ -234,7 +218,7 @@ func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft
 	if !c.AcceptsSubstitute(err, o.yes) {
 		return err
 	}
-	d.AcceptOlder = true // It is not sent at first, because an older control plane rejects it.
+	d.AcceptOlder = true
 	return c.apply(ctx, cl, d, o, wait)
 }
 

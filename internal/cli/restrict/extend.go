@@ -29,7 +29,7 @@ Both durations count from now. You cannot move the expiry earlier; lift the corr
 		RunE: func(cmd *cobra.Command, args []string) error { return c.extend(cmd, args, &o) },
 	}
 	cmd.Flags().StringVar(&o.duration, "for", "", "time from now until the correction expires, such as 4h")
-	addRemindIn(cmd, &o.remindIn, "time from now until Andon asks whether the correction is still needed, such as 7d")
+	cmd.Flags().StringVar(&o.remindIn, "remind-in", "", "time from now until Andon asks whether the correction is still needed, such as 7d")
 	term.AddReason(cmd, &o.reason)
 	addPreview(cmd, &o.preview)
 	term.AddWait(cmd, &o.wait)
@@ -58,7 +58,7 @@ func (c *command) extend(cmd *cobra.Command, args []string, o *extendOptions) er
 		}
 	}
 	if !o.preview {
-		return c.changeOne(cmd.Context(), words.Extend, args[0], term.SendSparse(ops.ExtendCorrection, body, args[0]), &o.changeOptions)
+		return c.changeOne(cmd.Context(), words.Extend, args[0], ops.Send(ops.ExtendCorrection, body, args[0]), &o.changeOptions)
 	}
 	ask := api.ChangeAsk{Do: "extend", For: body.For}
 	if body.ReviewIn > 0 { // A preview changes nothing, so this machine's clock will do.

@@ -66,9 +66,6 @@ func (c *command) explainFailoverError(ctx context.Context, err error, failing [
 		return err
 	}
 	switch problem.Where() {
-	case "params.cause":
-		problem.Detail = "This control plane is too old to support the failover command. Nothing has changed."
-		problem.Hint = "Upgrade the control plane, or stop the model with --level L2 and --fallback."
 	case "fallback":
 		problem.Field = "to"
 		problem.Hint = cmp.Or(problem.Hint, "Choose the model with --to.")

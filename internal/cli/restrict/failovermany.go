@@ -91,10 +91,6 @@ func (b *failoverBatch) fetchPlan(ctx context.Context, request api.FailoverPlanR
 	request.Models = scope.Models
 	request.To = b.options.texts.Fallback
 	plan, err := term.Do(ctx, b.client, ops.Send(ops.PlanFailover, request))
-	if problem, ok := errors.AsType[*term.Problem](err); ok && problem.Code == "not_found" {
-		problem.Detail = "This control plane is too old to fail over several models at once. Nothing has changed."
-		problem.Hint = "Upgrade the control plane, or run the command for one model at a time."
-	}
 	b.moves = plan.Moves
 	b.result.Skipped = plan.Skipped
 	scope.Models = slicesx.Map(plan.Moves, func(move api.FailoverMove) string { return move.Model })

@@ -174,7 +174,6 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 		return err
 	}
 	status, err := awaitHoldEnd(ctx, cl, id, time.Now().Add(limit))
-	isOlder := isNotFound(err) // A control plane of an earlier release does not know more.
 	switch {
 	case c.Output == "json":
 		if err := c.JSON(decidedHold{id, d.state, status.IsConfirmed(), status.Outcome}); err != nil {
@@ -182,7 +181,7 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 		}
 	case status.IsConfirmed() && status.Paused:
 		c.Printf("%s hold %s. %s\n", d.result, id, status.Describe())
-	case status.IsConfirmed() || isOlder:
+	case status.IsConfirmed():
 		c.Printf("%s held request %s.\n", d.result, id)
 		c.PrintHint("If the client retries, or an agent's hook asks too, you may have to decide again: %s", words.ListHeld.With())
 	case err != nil:
@@ -201,7 +200,7 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 		c.PrintUndo(words.Lift.On(status.Stop))
 		c.offerIncidentForStop(ctx, cl, status.Stop)
 	}
-	if limit == 0 || isOlder || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
+	if limit == 0 || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
 		return nil
 	}
 	return term.Exits(term.ExitPending, "the gateway has not confirmed the decision")

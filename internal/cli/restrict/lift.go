@@ -110,7 +110,7 @@ func addAnnouncementFlags(cmd *cobra.Command, a *api.Announcement) {
 // liftAll lifts corrections. Several are one command, so that what needs approval is one request.
 func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrections, o *changeOptions) error {
 	liftEach := func() error {
-		return c.changeEach(ctx, words.Lift, ids, o, func(id string) changeRequest { return term.SendSparse(ops.LiftCorrection, body, id) })
+		return c.changeEach(ctx, words.Lift, ids, o, func(id string) changeRequest { return ops.Send(ops.LiftCorrection, body, id) })
 	}
 	if len(ids) == 1 {
 		return liftEach()
@@ -131,10 +131,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrec
 	together := body
 	together.Also = active[1:]
 	sent := time.Now()
-	answer, err := term.Do(ctx, cl, o.addQuery(term.SendSparse(ops.LiftCorrection, together, active[0])))
-	if problem, ok := errors.AsType[*term.Problem](err); ok && problem.Code == "unknown_field" {
-		return liftEach() // A control plane of an earlier release lifts one at a time.
-	}
+	answer, err := term.Do(ctx, cl, o.addQuery(ops.Send(ops.LiftCorrection, together, active[0])))
 	waiting, needsApproval := errors.AsType[*apiclient.Waiting](err)
 	if err != nil && !needsApproval {
 		return err

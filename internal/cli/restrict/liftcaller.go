@@ -121,8 +121,5 @@ func refusals(e *api.Explanation, skip []string) (lines []string) {
 			lines = append(lines, "Some requests may still be refused by correction "+what)
 		}
 	}
-	if e.Caveats == nil {
-		return append(lines, legacyCaveats(e.Notes)...)
-	}
 	return append(lines, e.Caveats...)
 }

@@ -66,10 +66,6 @@ func (c *command) confirmPromptFilter(ctx context.Context, cl *term.Client, d *t
 	defer cancel()
 	d.Prompt.AsPreviewed = true
 	p, err := fetchPreview(ctx, cl, d)
-	if err != nil { // An older control plane rejects that option.
-		d.Prompt.AsPreviewed = false
-		p, err = fetchPreview(ctx, cl, d)
-	}
 	if err != nil || p.Prompt == nil {
 		return true // The command itself reports the error, or warns.
 	}

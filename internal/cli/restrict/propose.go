@@ -62,7 +62,8 @@ suggestion is. Without THREAT, the command lists the built-in threats and those 
 	}
 	o.scope.Add(cmd, "key")
 	f := cmd.Flags()
-	_ = f.MarkHidden("except") // it is refused, with a hint
+	_ = f.MarkHidden("except") // Both are refused, with a hint.
+	_ = f.MarkHidden("except-when")
 	f.StringVar(&o.situation.Detector, "detector", "", "name of a configured classifier that detects the threat")
 	f.StringArrayVar(&o.situation.Patterns, "pattern", nil, "text that identifies the harmful requests or responses")
 	f.StringVar(&o.situation.Version, "good-version", "", "earlier model version that is safe to roll back to")

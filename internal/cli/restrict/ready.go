@@ -1,27 +1,12 @@
 package restrict
 
 import (
-	"errors"
 	"strings"
 
 	"andon/api"
-	"andon/internal/cli/term"
 	"andon/internal/lib/words"
 	"andon/order"
 )
-
-// fallBackToPatterns removes the built-in rules from a filter that an older control plane has rejected because of them,
-// and reports whether it did. The filter still has their patterns, which is what --ready means in that release.
-func (c *command) fallBackToPatterns(err error, d *term.Draft) bool {
-	problem, isProblem := errors.AsType[*term.Problem](err)
-	if !isProblem || problem.Code != "unknown_field" || problem.Where() != "params.ready" {
-		return false
-	}
-	delete(d.Params, "ready")
-	c.Eprintf("%s This control plane is too old for built-in rules, so --ready uses patterns, which miss some dangerous tool calls "+
-		"and match some harmless ones. After you upgrade, create the filter again.\n", term.Warning)
-	return true
-}
 
 // printRuleMatches prints which recent tool calls the built-in rules of a filter would have matched. p may be nil.
 func (c *command) printRuleMatches(p *api.RulePreview) {

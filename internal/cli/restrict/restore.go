@@ -1,7 +1,6 @@
 package restrict
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,21 +18,14 @@ import (
 )
 
 func (c *command) restoreCmd() *cobra.Command {
-	var (
-		state  earlierState
-		stages staged
-	)
+	var stages staged
 	cmd := &cobra.Command{
 		Use: "restore [ID…]", Short: "Lift corrections in stages while Andon watches for trouble",
 		Long: restoreHelp,
 		Example: `  andon restore i-1 --preview
   andon restore i-1 --reason "the fix is deployed" --follow
   andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"`,
-		RunE: func(cmd *cobra.Command, args []string) error { return c.restore(cmd, args, &state, &stages) },
-	}
-	state.addFlags(cmd)
-	for _, name := range stateFlags {
-		cmd.Flags().Lookup(name).Hidden = true
+		RunE: func(cmd *cobra.Command, args []string) error { return c.restore(cmd, args, &stages) },
 	}
 	cmd.Flags().StringVar(&stages.incident, "incident", "", "ID of the incident whose signals and evals the gates check (default: the corrections' incident)")
 	cmd.Flags().BoolVar(&stages.follow, "follow", false, followUsage)
@@ -46,33 +38,16 @@ func (c *command) restoreCmd() *cobra.Command {
 	return cmd
 }
 
-// restore lifts corrections in stages. With the hidden flags of earlier releases, it reverts to an earlier state.
-func (c *command) restore(cmd *cobra.Command, args []string, state *earlierState, stages *staged) error {
-	example := words.Restore.On("c-12", "--preview")
-	reverts := countStateFlags(cmd) > 0
+// restore lifts corrections in stages.
+func (c *command) restore(cmd *cobra.Command, args []string, stages *staged) error {
 	switch {
+	case len(args) == 0:
+		return term.Usagef(words.Restore.On("c-12", "--preview"), "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
 	case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
 		return term.Usagef(words.RestoreBackup.With(args[0]),
 			"%s looks like a backup, but this command takes the IDs of corrections or incidents.", args[0])
-	case len(args) > 0 && reverts:
-		hint := term.Textf("To lift corrections in stages, pass only their IDs. To return to an earlier state: %s", revertExample)
-		return term.Usagef(hint, "You cannot combine IDs with --before, --revision or --at.")
-	case len(args) > 0:
-		return c.restoreInStages(cmd, args, stages)
-	case stages.given() != "" || stages.incident != "":
-		return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.",
-			cmp.Or(stages.given(), "--incident"))
-	case stages.allVersions:
-		return term.Usagef(example, "--all-versions needs the ID of a correction or an incident to restore.")
-	case stages.follow:
-		return term.Usagef(words.ShowRestoration.On("rs-1", "--follow"), "--follow needs the ID of a correction or an incident to restore.")
-	case stages.announcement != api.Announcement{}:
-		return term.Usagef(example,
-			"--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
-	case !reverts:
-		return term.Usagef(example, "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
 	}
-	return c.revertState(cmd, state, &stages.restoreFlags)
+	return c.restoreInStages(cmd, args, stages)
 }
 
 const restoreHelp = `Lift corrections for a growing share of callers, so that a fix that does not work affects few of
@@ -117,7 +92,6 @@ func (c *command) revertCmd() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "revert [ID]", Short: "Return all corrections to an earlier state in one step",
-		SuggestFor: []string{"revert"},
 		Long: `Undo every change to corrections since an earlier point, in one step on all gateways. Choose the
 point with --before, --revision or --at. An ID without a flag means --before ID.
 

@@ -235,7 +235,7 @@ func (c *command) suggestEvalCommand(ctx context.Context, unmet *api.Unmet) *wor
 		return words.ShowEval.On(unmet.ID)
 	}
 	eval, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetEvaluation, unmet.ID))
-	if err != nil || eval.Action == nil { // An older control plane cannot lower a stop with a run.
+	if err != nil || eval.Action == nil {
 		return unmet.Unblock
 	}
 	return eval.Action

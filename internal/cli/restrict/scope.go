@@ -15,9 +15,10 @@ var errNoScope = term.Usagef("Add model=NAME, org=NAME, user=NAME, key=ID or --w
 
 // ScopeFlags are the flags of one command that say what it reaches.
 type ScopeFlags struct {
-	reach, spare correction.Scope
-	apps         []string // short for --attribute app=NAME
-	except       []string // --except org=acme,tier=gold: all of one hold together
+	reach      correction.Scope
+	exceptWhen string
+	apps       []string // short for --attribute app=NAME
+	except     []string // --except org=acme,tier=gold: all of one hold together
 }
 
 // Add makes the flags; keyFlag is the name of the one for ids of caller keys.
@@ -29,13 +30,10 @@ func (f *ScopeFlags) Add(cmd *cobra.Command, keyFlag string) {
 			name = keyFlag
 		}
 		term.AddListFlag(fs, f.reach.Values(d), name, "match these "+d.Description())
-		term.AddListFlag(fs, f.spare.Values(d), "except-"+name, "")
-		_ = fs.MarkHidden("except-" + name)
 	}
 	term.AddListFlag(fs, &f.apps, term.App, "match these applications (short for --attribute app=NAME)")
 	fs.StringVar(&f.reach.When, "when", "", "match requests for which this CEL expression is true, such as 'messages > 50'")
-	fs.StringVar(&f.spare.When, "except-when", "", "")
-	_ = fs.MarkHidden("except-when")
+	fs.StringVar(&f.exceptWhen, "except-when", "", "exempt the requests for which this CEL expression is true")
 	term.MustNotBeEmpty(cmd, "when", "except-when")
 	fs.BoolVar(&f.reach.All, "all", false, "match every request")
 	fs.StringVar(&f.reach.Unknown, "unknown", "", "how to treat requests that lack a value used in the scope: exclude (default) or include")
@@ -61,19 +59,12 @@ func (f *ScopeFlags) Scopes() (correction.Scope, *correction.Scope, error) {
 	return f.reach, except, err
 }
 
-// spared is what the flags spare: each --except and each of its kin is an
+// spared is what the flags spare: each --except and --except-when is an
 // alternative. Those that name one dimension alone are one list.
 func (f *ScopeFlags) spared() (*correction.Scope, error) {
 	var all []correction.Scope
-	for d := range correction.AllDims.Each() {
-		for _, v := range *f.spare.Values(d) {
-			var one correction.Scope
-			*one.Values(d) = []string{v}
-			all = append(all, one)
-		}
-	}
-	if f.spare.When != "" {
-		all = append(all, correction.Scope{When: f.spare.When})
+	if f.exceptWhen != "" {
+		all = append(all, correction.Scope{When: f.exceptWhen})
 	}
 	for _, text := range f.except {
 		one, err := together(text)

@@ -46,7 +46,6 @@ func TestScopeFlags_Exceptions(t *testing.T) {
 	for line, want := range map[string]correction.Scope{
 		"--except org=acme,globex":                       {Orgs: both},
 		"--except org=acme --except org=globex":          {Orgs: both},
-		"--except-org acme --except org=globex":          {Orgs: both},
 		"--except org=acme,globex,user=u-1":              {Orgs: both, Users: user},
 		"--except org=acme --except user=u-1":            {Orgs: acme, Or: []correction.Scope{{Users: user}}},
 		"--except org=acme,user=u-1 --except org=globex": {Orgs: acme, Users: user, Or: []correction.Scope{{Orgs: []string{"globex"}}}},

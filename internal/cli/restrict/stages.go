@@ -45,16 +45,6 @@ func (f *stageFlags) add(cmd *cobra.Command) {
 	cmd.Flags().AddFlagSet(f.set)
 }
 
-// given returns the name of a flag that was given; "" if none was.
-func (f *stageFlags) given() (name string) {
-	f.set.VisitAll(func(flag *pflag.Flag) {
-		if flag.Changed {
-			name = "--" + flag.Name
-		}
-	})
-	return name
-}
-
 // stages returns what the flags ask for. If they change stages without a file, base is asked for those.
 func (f *stageFlags) stages(base func() (stage.Stages, error)) (s stage.Stages, err error) {
 	changes := f.shares != "" || f.soak != "" || f.pass != "" || f.breach != "" || f.set.Changed("samples")

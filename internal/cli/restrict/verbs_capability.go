@@ -49,24 +49,9 @@ servers that the provider calls.`,
 				return nil, term.Usagef(disableExample(*args), "Specify a feature to disable, such as web_search, or a tool as tool:NAME.")
 			}
 			*args = append(*args, models...)
-			return newDisableParams(features), nil
+			return term.Params{"disable": features}, nil
 		},
 	}
-}
-
-// newDisableParams sends prefixes in their own field, because an older control plane would accept a star and match
-// nothing.
-func newDisableParams(features []string) term.Params {
-	p := correction.Params{Disable: features}
-	err := p.MovePrefixes()
-	if err != nil || p.DisablePrefixes == nil { // The control plane explains what is wrong.
-		return term.Params{"disable": features}
-	}
-	params := term.Params{"disable_prefixes": p.DisablePrefixes}
-	if p.Disable != nil {
-		params["disable"] = p.Disable
-	}
-	return params
 }
 
 func featureNames() []string {
@@ -266,8 +251,8 @@ Unless you set --arguments, --ready checks only free-form input and these argume
 ` + ready.FormatArguments() + `
 
 The rules read a command as a shell would, so a commit message or a search that only mentions a
-command passes. With --preview, you see which recent calls they would have matched. In prompts, in
-text and at older gateways, --ready matches patterns instead.
+command passes. With --preview, you see which recent calls they would have matched. In prompts and
+in text, --ready matches patterns instead.
 
 --like and --text-file match a prompt and its close variants, without storing the text. They take
 the same values as "andon requests related", and can block, hold or reroute for 7d (at most 30d). Text
@@ -327,7 +312,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 			if err := v.prompt.applyTo(&own); err != nil {
 				return nil, err
 			}
-			patterns := len(own.Patterns)+len(own.Regexps) > 0
+			patterns := len(own.Patterns)+len(own.Regexps)+len(sets) > 0
 			switch {
 			case own.Like != "" && (patterns || own.Detector != ""):
 				return nil, term.Usagef("Create a separate filter for the prompt.", "A filter cannot combine --like or --text-file with patterns or a detector.")

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -191,21 +190,14 @@ func (c *command) showSession(cmd *cobra.Command, id string, o *showSessionOptio
 		return o.transcript.Show(c.Command, cmd, api.TranscriptRead{Session: id, Org: o.org})
 	}
 	request := ops.Call(ops.GetAgentSession, id).With("org", o.org).WithFlag("matched", o.onlyMatched)
-	if hasLimit { // An older control plane rejects it.
+	if hasLimit {
 		request = request.With("limit", strconv.Itoa(o.limit))
 	}
 	printTree := func(t *api.AgentTree) error {
 		c.printSessionTree(cmd.Context(), t, o.limit)
 		return nil
 	}
-	if c.Output != "json" {
-		err := term.Run(c.Command, cmd, request.WithFlag("fold", true), printTree)
-		problem, isProblem := errors.AsType[*term.Problem](err)
-		if !isProblem || problem.Code != "invalid_query" { // An older control plane cannot fold.
-			return err
-		}
-	}
-	return term.Run(c.Command, cmd, request, printTree)
+	return term.Run(c.Command, cmd, request.WithFlag("fold", c.Output != "json"), printTree)
 }
 
 func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit int) {
@@ -286,7 +278,7 @@ func (c *command) printRuleTotals(s *api.Agent) {
 		c.Printf("The agent %s.\n", term.Tidy(rule.Describe()))
 		unnamed -= rule.Calls
 	}
-	if unnamed > 0 { // Older gateways record no rules.
+	if unnamed > 0 { // The records of early releases have no rules.
 		c.Printf("These counts omit at least %s whose rule was not recorded.\n", words.Plural(unnamed, "matching call"))
 	}
 	if s.HasPassedCalls() {

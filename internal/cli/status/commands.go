@@ -14,7 +14,6 @@ type command struct{ *term.Command }
 // Commands are the commands of this package. Package cli puts them in their places.
 type Commands struct {
 	Status      *cobra.Command // andon status
-	Watch       *cobra.Command // andon watch
 	Requests    *cobra.Command // andon requests
 	Explain     *cobra.Command // andon explain
 	Traffic     *cobra.Command // andon traffic
@@ -37,7 +36,6 @@ func New(t *term.Command) Commands {
 	c := &command{t}
 	return Commands{
 		Status:      c.statusCmd(),
-		Watch:       c.watchCmd(),
 		Requests:    c.requestsCmd(),
 		Explain:     c.explainCmd(),
 		Traffic:     c.trafficCmd(),

@@ -327,7 +327,7 @@ func (p correctionPage) assessment() {
 	if text := describeVerdict(p.v); text != "-" {
 		p.textRow("Verdict", term.TextOf(term.Status(text)))
 	}
-	for _, doubt := range findAssessment(p.v).ListDoubts() {
+	for _, doubt := range p.v.Assessment.ListDoubts() {
 		if p.v.CurrentStatus.Ended() {
 			p.row("Doubt", words.Capital(doubt.Code.Summary())+".")
 		} else {
@@ -345,7 +345,7 @@ func (p correctionPage) probes() {
 		return
 	}
 	p.printSources(found.Points)
-	assessment := findAssessment(p.v)
+	assessment := p.v.Assessment
 	if assessment.IsVerified() && found.State == verdict.Effective && found.Warning == "" {
 		return // The verdict has said it.
 	}

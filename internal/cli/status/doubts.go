@@ -11,17 +11,9 @@ import (
 	"andon/internal/domain/execution/stoprows"
 )
 
-// findAssessment returns a correction's assessment. It is nil for an ended correction whose verdict is no longer known.
-func findAssessment(v *api.Correction) *api.Assessment {
-	if v.Assessment != nil || v.CurrentStatus.Ended() {
-		return v.Assessment
-	}
-	return readLegacyAssessment(v)
-}
-
 // describeVerdict returns a correction's verdict for a table.
 func describeVerdict(v *api.Correction) string {
-	a := findAssessment(v)
+	a := v.Assessment
 	switch {
 	case a == nil && !v.CurrentStatus.Ended():
 		return "-"
@@ -38,7 +30,7 @@ func listEntries(corrections []api.Correction) (entries []stoprows.Entry) {
 	for i := range corrections {
 		v := &corrections[i]
 		if !v.CurrentStatus.Ended() {
-			entries = append(entries, stoprows.Entry{ID: v.ID, Assessment: findAssessment(v), StopsModels: stoprows.StopsModels(&v.Correction)})
+			entries = append(entries, stoprows.Entry{ID: v.ID, Assessment: v.Assessment, StopsModels: stoprows.StopsModels(&v.Correction)})
 		}
 	}
 	return entries
@@ -53,9 +45,9 @@ func (c *command) formatDoubt(shared *api.SharedDoubt) (text, command string) {
 	return ids + ": " + c.Render(term.TextOf(term.Prose(term.Tidy(shared.Doubt.Text)))), c.Render(term.TextOf(shared.Doubt.Action))
 }
 
-// printDoubts prints the doubts about the corrections that have not ended.
-func (c *command) printDoubts(w io.Writer, corrections []api.Correction) {
-	doubts, _ := stoprows.GroupDoubts(listEntries(corrections), math.MaxInt)
+// printDoubts prints the doubts about the corrections that have not ended, except those with some codes.
+func (c *command) printDoubts(w io.Writer, corrections []api.Correction, except ...api.DoubtCode) {
+	doubts, _ := stoprows.GroupDoubts(listEntries(corrections), math.MaxInt, except...)
 	if len(doubts) == 0 {
 		return
 	}

@@ -90,7 +90,6 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 	add("Probe", c.describeUnverifiedProbe(ctx, cl, p.Name))
 	add("Last halt drill", c.describeLastHaltDrill(ctx, cl, p.Name))
 	add("Models", strings.Join(p.Models, ", "))
-	add("Substitutes", strings.Join(p.StandIns, ", "))
 	add("Emergency orders", strings.Join(p.Emergencies, ", "))
 	add("Running requests", words.Number(p.Live))
 	if !p.LastSeen.IsZero() {

@@ -72,7 +72,8 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
 		v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = c.Verified.Warning, c.Verified.KeyOfOtherOrg, c.Verified.MatchesNobody
-		if v.Unproven = c.Verified.Unproven; matchesNoKey(c.Verified) {
+		v.Unproven = c.Verified.Unproven
+		if c.Verified.MatchesNoKey {
 			v.Unproven = verdict.NoIssuedKey
 		}
 		probe.ApplyDoubt(&v)
@@ -113,8 +114,6 @@ func (s *sender) notOurs(err error) api.VerifiedPoint {
 	var other *call.Foreign
 	if !errors.As(err, &other) || other.NoBackend() {
 		p.State = verdict.Unknown
-	} else if other.RequestID != "" {
-		p.State, p.Why = verdict.Unknown, "the address leads to a gateway whose version of Andon is too old for test requests"
 	}
 	return p
 }

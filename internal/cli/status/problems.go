@@ -17,7 +17,6 @@ func (c *command) fetchProblems(ctx context.Context, cl *term.Client) ([]api.Wai
 	if err != nil {
 		return nil, err
 	}
-	addLegacyProblems(s)
 	return s.Waiting, nil
 }
 
@@ -50,7 +49,7 @@ func (c *command) warnOfEmergencyOrders(ctx context.Context, gateways []api.Poin
 	}
 	items, err := c.fetchProblems(ctx, cl)
 	if err != nil { // For example, an API token may read the gateways and nothing else.
-		items = findLegacyProblems(gateways, nil)
+		items = problem.FindInFleet(gateways, nil)
 	}
 	isEmergency := func(item api.WaitingItem) bool { return item.Kind == problem.Emergency.Name }
 	c.warnOfProblems(c.Stdout, slicesx.Filter(items, isEmergency))

@@ -80,7 +80,7 @@ func runAgainst(t *testing.T, control fakeControl, newCommand func(*command) *co
 var commandsWithProblems = map[string]func(*command) *cobra.Command{
 	"status":   (*command).statusCmd,
 	"gateways": (*command).gatewaysCmd,
-	"watch":    (*command).watchCmd,
+	"watch":    newWatchCommand,
 }
 
 func TestProblems_ComeFromTheControlPlane(t *testing.T) {
@@ -94,22 +94,6 @@ func TestProblems_ComeFromTheControlPlane(t *testing.T) {
 			}
 			if out := runAgainst(t, unlisted, newCommand); strings.Contains(out, "e-1") {
 				t.Errorf("andon %s has found a problem by itself:\n%s", name, out)
-			}
-		}
-	})
-}
-
-func TestProblems_AreShownWithAnOlderControlPlane(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		for release, overview := range map[string]any{
-			"0.1": api.NewProblem("not_found", "There is no such route."),
-			"0.5": &api.Overview{Points: gatewaysWithOrder},
-		} {
-			for name, newCommand := range commandsWithProblems {
-				if out := runAgainst(t, fakeControl{overview: overview}, newCommand); !strings.Contains(out, derivedOrder) {
-					t.Errorf("with release %s, andon %s lacks the warning:\n%s", release, name, out)
-				}
 			}
 		}
 	})
@@ -132,10 +116,17 @@ func TestProblems_WatchSaysWhenItDoesNotKnowThem(t *testing.T) {
 			"Checking for problems.":              {overview: newCurrentOverview(), delay: 1500 * time.Millisecond},
 			"Could not read the list of problems": {overview: api.NewProblem("internal", "The disk has failed.")},
 		} {
-			out := runAgainst(t, control, (*command).watchCmd)
+			out := runAgainst(t, control, newWatchCommand)
 			if !strings.Contains(out, want) || !strings.Contains(out, "gw-1") {
 				t.Errorf("want the table of gateways and %q in:\n%s", want, out)
 			}
 		}
 	})
+}
+
+// newWatchCommand returns "status" as if it had been given --watch.
+func newWatchCommand(c *command) *cobra.Command {
+	cmd := c.statusCmd()
+	_ = cmd.Flags().Set("watch", "true") // The tests fail without that flag.
+	return cmd
 }

@@ -20,7 +20,7 @@ import (
 const planFolder = "plan"
 
 // fetchSetup returns the setup checklist, if the reader is an administrator and nothing is more urgent. The checklist
-// only adds to the status, so it is empty if it cannot be read, as from an older control plane.
+// only adds to the status, so it is empty if it cannot be read.
 func fetchSetup(ctx context.Context, cl *term.Client, v *status) api.Setup {
 	isMoreUrgent := func(t api.WaitingItem) bool { return t.Do != "" || !t.Chore && t.Kind != problem.Unlisted.Name }
 	if slices.ContainsFunc(v.Waiting, isMoreUrgent) || len(v.Restorations) > 0 || len(v.Points) == 0 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"andon/api"
 	"andon/correction"
@@ -18,6 +19,7 @@ import (
 	"andon/internal/domain/monitoring/advice"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -27,9 +29,7 @@ type likeFlags struct {
 	textFile, list, reason string
 }
 
-func (l *likeFlags) add(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.StringVar(&l.Like.Like, "like", "", "find callers related to this request, signal, case, incident, correction, API key or pseudonym")
+func (l *likeFlags) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&l.textFile, "text-file", "", "start from the prompt in this file (- for standard input); needs --incident")
 	f.StringSliceVar(&l.By, "by", nil, "traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
 	f.BoolVar(&l.Common, "common", false, "like --common-text if the prompt has such text; otherwise, or with --by, include all widespread traits")
@@ -39,28 +39,38 @@ func (l *likeFlags) add(cmd *cobra.Command) {
 	f.StringVar(&l.reason, "reason", "", "reason for creating the list or searching transcripts, for the audit log")
 }
 
-// searchOnlyFlags mean nothing in a list or an export of requests.
-var searchOnlyFlags = []string{"by", "common", "common-text", "incident", "make-list", "reason", "detector", "preview"}
-
-// asked reports whether the command searches for related callers, and refuses flags that do not
-// fit.
-func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
-	like := l.Like.Like != "" || l.textFile != ""
-	wrong := searchOnlyFlags
-	why := "applies only to a search for related callers."
-	if like {
-		wrong = []string{"model", "answered", "outcome", "correction", "trace", "oldest", "key", "user"}
-		why = "filters requests, so you cannot use it in a search for related callers."
+// findRelated searches from one ID, from user=NAME or key=ID, or from --text-file.
+func (c *command) findRelated(cmd *cobra.Command, args []string, o *requestsOptions) error {
+	who, err := whoAmong(cmd, args, o)
+	switch {
+	case err != nil:
+		return err
+	case len(who) == 0 && o.like.textFile == "":
+		return term.Misusef(cmd, "The argument ID is missing.")
+	case len(who) > 0 && o.like.textFile != "":
+		return term.Usagef("", "A search can start from only one thing. Pass one ID, or --text-file.")
 	}
-	for _, name := range wrong {
-		if cmd.Flags().Changed(name) {
-			return like, term.Usagef(words.FindRelated.With("--help"), "--%s %s", name, why)
+	start := strings.Join(who, "")
+	isUser := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "user=") })
+	if isUser && !correction.IsPseudonym(start) {
+		start, err = c.findPseudonym(cmd.Context(), start)
+		if err != nil {
+			return err
 		}
+	} else if slices.Contains(args, start) && kinds.Find(strings.ToLower(start)) != nil { // The name of a proxy's API key keeps its case.
+		start = strings.ToLower(start)
 	}
-	if like && (len(args) > 0 || l.Like.Like != "" && l.textFile != "") {
-		return like, term.Usagef("", "A search can start from only one thing. Pass one ID, or --text-file.")
+	request, err := c.selectRequests("", o)
+	if err != nil {
+		return err
 	}
-	return like, nil
+	o.like.Like.Like = start
+	o.like.Org = o.org
+	o.like.Since = request.Message.Query.Get("since")
+	if cmd.Flags().Changed("limit") {
+		o.like.Limit = o.limit
+	}
+	return c.searchLike(cmd, &o.like, o.since)
 }
 
 // command returns the same search as a command, with more arguments.
@@ -84,27 +94,6 @@ func (l *likeFlags) command(since string, more ...string) *words.Action {
 func (l *likeFlags) about() string { return cmp.Or(l.Like.Like, l.Incident) }
 
 var unfitForName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
-
-// namesCaller reports whether an argument is user=NAME or key=ID.
-func namesCaller(arg string) bool {
-	return strings.HasPrefix(arg, "user=") || strings.HasPrefix(arg, "key=")
-}
-
-// searchFromCaller finds the callers who are related to the user or API key in a list of filters.
-func (c *command) searchFromCaller(cmd *cobra.Command, filters []string, o *requestsOptions) error {
-	who, err := whoAmong(cmd, filters, o)
-	if err != nil {
-		return err
-	}
-	isUser := slices.ContainsFunc(filters, func(filter string) bool { return strings.HasPrefix(filter, "user=") })
-	if isUser && !correction.IsPseudonym(who[0]) {
-		who[0], err = c.findPseudonym(cmd.Context(), who[0])
-		if err != nil {
-			return err
-		}
-	}
-	return c.runWithOperand(cmd, who, o, &o.like.Like.Like)
-}
 
 // findPseudonym returns a user's pseudonym. It lists the user's requests, so the control plane audits and limits it
 // like every other lookup by name, and the name is not stored with the search.

@@ -18,7 +18,6 @@ func (c *command) reportCmd() *cobra.Command {
 	since := "24h"
 	cmd := &cobra.Command{
 		Use: "report NAME", Short: "Summarize a gateway's trial in observe mode", Args: term.Exactly(1),
-		SuggestFor: []string{"report"},
 		Long: `Summarize the requests that a gateway has recorded, to see whether it is ready to enforce corrections.
 
 The report shows how many requests had a known organization and user, how much latency Andon added,

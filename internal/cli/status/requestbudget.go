@@ -1,7 +1,6 @@
 package status
 
 import (
-	"errors"
 	"sync"
 	"time"
 
@@ -17,20 +16,6 @@ func checkBudget(budget time.Duration) error {
 			"--budget must be a whole number of seconds, from 0s to %s.", order.MaxSearchBudget)
 	}
 	return nil
-}
-
-// explainUnknownBudget rewords the error of a control plane that rejects a budget which checkBudget has accepted.
-func explainUnknownBudget(err error) error {
-	problem, isProblem := errors.AsType[*term.Problem](err)
-	if !isProblem || problem.Code != "invalid_query" || problem.Field != "budget" {
-		return err
-	}
-	return &term.Problem{
-		Status: problem.Status,
-		Code:   problem.Code,
-		Detail: "The control plane runs an earlier release that does not support --budget.",
-		Hint:   "Upgrade the control plane, or leave out --budget.",
-	}
 }
 
 // showSearchProgress prints how much of its budget a search has used, until stop is first called.

@@ -11,18 +11,14 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
-	"andon/internal/ops/kinds"
 	"andon/order"
 )
-
-// Earlier releases had one command, in which a flag such as --export chose what to do, and a word such as "export"
-// named a caller. To keep those spellings working, every command here accepts all flags, and its help shows only its
-// own.
 
 // The flags that select requests.
 const (
 	commonFilterFlags = "since model org key user outcome correction change"
 	filterFlags       = commonFilterFlags + " until tool version declined answered trace"
+	listFlags         = filterFlags + " callers oldest limit budget"
 )
 
 // requestsOptions are the flags of andon requests and its subcommands.
@@ -43,12 +39,13 @@ func (c *command) requestsCmd() *cobra.Command {
 		Example: "  andon requests list --key k-17 --outcome not_served\n  andon requests related i-7",
 		Args:    cobra.ArbitraryArgs,
 	}
-	o := addRequestFlags(cmd, commonFilterFlags)
+	o := addRequestFlags(cmd, listFlags)
+	term.SetCommonFlags(cmd, commonFilterFlags)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) > 0 && args[0] == "show" && len(args) != 2 {
-			return term.Usagef(words.ListRequests.With("k-17"), "This command needs 1 argument, but you gave %d.", len(args)-1)
-		}
-		if len(args) > 0 && slices.Contains([]string{"ls", "list", "show"}, args[0]) {
+		if len(args) > 0 && args[0] == "show" {
+			if len(args) != 2 {
+				return term.Usagef(words.ListRequests.With("k-17"), "This command needs 1 argument, but you gave %d.", len(args)-1)
+			}
 			args = args[1:]
 		}
 		return c.listRequests(cmd, args, o)
@@ -65,7 +62,7 @@ func (c *command) listRequestsCmd() *cobra.Command {
 WHO is an API key ID, a user or a request ID. Looking up a user by name is recorded in the audit log.`,
 		Example: "  andon requests list --key k-17 --outcome not_served\n  andon requests list --correction c-1 --callers",
 	}
-	o := addRequestFlags(cmd, filterFlags+" callers oldest limit budget")
+	o := addRequestFlags(cmd, listFlags)
 	term.SetCommonFlags(cmd, commonFilterFlags+" version")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return c.listRequests(cmd, args, o) }
 	return cmd
@@ -80,7 +77,12 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	}
 	o := addRequestFlags(cmd, filterFlags)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return c.runWithOperand(cmd, args, o, &o.export)
+		at := slices.IndexFunc(args, func(arg string) bool { return !isFilter(arg) })
+		if at < 0 || args[at] == "" {
+			return term.Misusef(cmd, "The argument FILE is missing.")
+		}
+		o.export = args[at]
+		return c.listRequests(cmd, slices.Concat(args[:at], args[at+1:]), o)
 	}
 	term.SetCommonFlags(cmd, commonFilterFlags+" until")
 	return cmd
@@ -100,18 +102,7 @@ For a public report, the search starts from the request that the reporter named.
 	cmd.Flags().Lookup("since").Usage += " (default: 7d)"
 	cmd.Flags().Lookup("org").Usage = "only callers of this organization"
 	cmd.Flags().Lookup("limit").DefValue = "100" // Without the flag, a search uses the control plane's limit.
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.like.Like.Like != "" || o.like.textFile != "" {
-			return c.listRequests(cmd, args, o)
-		}
-		if !slices.ContainsFunc(args, func(arg string) bool { return !isFilter(arg) }) && slices.ContainsFunc(args, namesCaller) {
-			return c.searchFromCaller(cmd, args, o)
-		}
-		if len(args) > 0 && kinds.Find(strings.ToLower(args[0])) != nil { // The name of a proxy's API key keeps its case.
-			args[0] = strings.ToLower(args[0])
-		}
-		return c.runWithOperand(cmd, args, o, &o.like.Like.Like)
-	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return c.findRelated(cmd, args, o) }
 	return cmd
 }
 
@@ -132,43 +123,18 @@ request that the detector read, so look in the transcript for the step itself.`,
 	limit.Usage = "maximum number of matches, up to 10000"
 	limit.DefValue = "500" // Without the flag, a search uses the control plane's limit.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && o.search.Question != "" {
-			return c.listRequests(cmd, args, o)
+		if err := readSearch(cmd, args, o); err != nil {
+			return err
 		}
-		return c.runWithOperand(cmd, args, o, &o.search.Pattern)
+		return c.searchTranscripts(cmd, o)
 	}
 	return cmd
 }
 
-// runWithOperand stores a subcommand's FILE, ID or TEXT in operand, and runs it. If there is none, it lists the requests
-// of the caller who has the subcommand's name.
-func (c *command) runWithOperand(cmd *cobra.Command, args []string, o *requestsOptions, operand *string) error {
-	isSearch := slices.ContainsFunc(searchOnlyFlags, cmd.Flags().Changed)
-	takesAnyText := isSearch && cmd.Name() == "search"
-	at := slices.IndexFunc(args, func(arg string) bool { return takesAnyText || !isFilter(arg) })
-	if at < 0 && isSearch {
-		return term.Misusef(cmd, "The argument %s is missing.", strings.Fields(cmd.Use)[1])
-	}
-	if at < 0 {
-		return c.listRequests(cmd, append([]string{cmd.Name()}, args...), o)
-	}
-	var err error
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if f.Hidden {
-			err = term.Usagef(term.ActionOf(cmd, "--help"), "You cannot use --%s with this command.", f.Name)
-		}
-	})
-	if err != nil {
-		return err
-	}
-	*operand = args[at]
-	return c.listRequests(cmd, slices.Concat(args[:at], args[at+1:]), o)
-}
-
-// addRequestFlags adds all flags to a command. shown names those that its help lists, separated by spaces.
-func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
+// addRequestFlags gives a command some of the flags, whose names are separated by spaces.
+func addRequestFlags(cmd *cobra.Command, names string) *requestsOptions {
 	o := &requestsOptions{}
-	f := cmd.Flags()
+	f := pflag.NewFlagSet("requests", pflag.ContinueOnError)
 	f.StringVar(&o.model, "model", "", "only requests for this model")
 	f.BoolVar(&o.answered, "answered", false, "with --model: match the serving model, including fallbacks and fine-tunes")
 	f.StringVar(&o.org, "org", "", "only requests from this organization")
@@ -186,25 +152,13 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 	f.BoolVar(&o.oldest, "oldest", false, "list the oldest requests first")
 	f.BoolVar(&o.callers, "callers", false, "list the callers instead of their requests")
 	f.IntVar(&o.limit, "limit", 50, "maximum number of results, up to 500")
-	f.StringVar(&o.export, "export", "", "write every matching request to this new `FILE`")
 	f.DurationVar(&o.budget, "budget", time.Second, "how long the search may take, up to 30s")
-	o.like.add(cmd)
-	addSearchFlags(cmd, &o.search)
-	names := strings.Fields(shown)
-	f.VisitAll(func(flag *pflag.Flag) { flag.Hidden = !slices.Contains(names, flag.Name) })
-
-	term.MustNotBeEmpty(cmd, "change", "version", "export", "key", "user", "tool")
+	o.like.addFlags(f)
+	addSearchFlags(f, &o.search)
+	for name := range strings.FieldsSeq(names) {
+		cmd.Flags().AddFlag(f.Lookup(name))
+	}
+	term.MustNotBeEmpty(cmd, "change", "version", "key", "user", "tool", "ask")
 	term.CheckIDsIn(cmd, "incident", "correction")
-	for _, other := range []string{"like", "callers", "limit", "oldest", "budget"} {
-		cmd.MarkFlagsMutuallyExclusive("export", other)
-	}
-	cmd.MarkFlagsMutuallyExclusive("until", "like")
-	for _, other := range []string{"like", "search", "ask"} {
-		cmd.MarkFlagsMutuallyExclusive("change", other)
-		cmd.MarkFlagsMutuallyExclusive("version", other)
-		cmd.MarkFlagsMutuallyExclusive("declined", other)
-		cmd.MarkFlagsMutuallyExclusive("tool", other)
-		cmd.MarkFlagsMutuallyExclusive("budget", other)
-	}
 	return o
 }

@@ -24,18 +24,7 @@ const maxListedRequests = order.MaxRecordedRequests - 1
 
 // listRequests takes the address of the options, because arguments such as org=acme set flags.
 func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOptions) error {
-	isSearch, err := checkSearchFlags(cmd, args, o)
-	if err != nil {
-		return err
-	}
-	if isSearch {
-		return c.searchTranscripts(cmd, o)
-	}
-	args, err = whoAmong(cmd, args, o)
-	if err != nil {
-		return err
-	}
-	related, err := o.like.asked(cmd, args)
+	args, err := whoAmong(cmd, args, o)
 	if err != nil {
 		return err
 	}
@@ -47,26 +36,18 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	if o.export != "" {
 		return c.exportRequests(cmd.Context(), request, o.export)
 	}
-	if related {
-		o.like.Org = o.org
-		o.like.Since = request.Message.Query.Get("since")
-		if cmd.Flags().Changed("limit") {
-			o.like.Limit = o.limit
-		}
-		return c.searchLike(cmd, &o.like, o.since)
-	}
 	if o.change != "" && !cmd.Flags().Changed("limit") {
 		o.limit = maxListedRequests
 	}
 	if err := checkBudget(o.budget); err != nil {
 		return err
 	}
-	if cmd.Flags().Changed("budget") { // An older control plane rejects the parameter.
+	if cmd.Flags().Changed("budget") {
 		request = request.With("budget", strconv.Itoa(int(o.budget.Seconds())))
 	}
 	stopProgress := c.showSearchProgress(o.budget)
 	defer stopProgress()
-	err = term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
+	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
 		stopProgress()
 		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
 			if err := c.CheckExists(cmd.Context(), who); err != nil {
@@ -78,15 +59,11 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 		}
 		c.printRequestList(l, who, o)
 		c.printFallbacks(cmd.Context(), request, l, o)
-		if len(l.Requests) == 0 && who == cmd.Name() {
-			c.PrintHint("Andon looked for a caller named %q. If you meant the command, see %s", who, term.ActionOf(cmd, "--help"))
-		}
 		if o.change != "" {
 			c.suggestRollback(cmd, o.change)
 		}
 		return nil
 	})
-	return explainUnknownBudget(err)
 }
 
 // selectRequests returns the API request with all filters, but without a limit.
@@ -184,7 +161,7 @@ func whoAmong(cmd *cobra.Command, args []string, o *requestsOptions) (who []stri
 		switch value = values[0]; {
 		case name == "key" || name == "user":
 			who = append(who, value)
-		case !slices.Contains([]string{"org", "model", "outcome", "correction", "version"}, name):
+		case !slices.Contains([]string{"org", "model", "outcome", "correction", "version"}, name), cmd.Flags().Lookup(name) == nil:
 			return nil, term.Usagef("Use key=ID, user=NAME, org=NAME or model=NAME.", "Cannot look up requests by %q.", arg)
 		case cmd.Flags().Changed(name):
 			return nil, term.Usagef("", "You passed the %s filter twice. Remove one of them.", name)

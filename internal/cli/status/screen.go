@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
 )
@@ -92,11 +94,11 @@ func (s *screen) newTextBlock(noun, prefix, text string) block {
 
 func (s *screen) wrapLines(prefix, text string, maxLines int) []term.Text {
 	text = term.Tidy(text)
-	if s.showsAll || countColumns(prefix+text) <= screenColumns {
+	if s.showsAll || ansi.StringWidth(prefix+text) <= screenColumns {
 		return []term.Text{term.TextOf(prefix + text)}
 	}
 	var lines []term.Text
-	for _, line := range wrapText(text, screenColumns-len(textIndent), maxLines) {
+	for _, line := range term.WrapText(text, screenColumns-len(textIndent), maxLines) {
 		lines = append(lines, term.TextOf(prefix+line))
 		prefix = textIndent
 	}
@@ -237,7 +239,7 @@ func (s *screen) describeOmitted() string {
 // countRows returns how many rows some lines take, including those that the terminal wraps.
 func countRows(lines []term.Text) (rows int) {
 	for _, line := range lines {
-		rows += max(1, (countColumns(line.Plain())+screenColumns-1)/screenColumns)
+		rows += max(1, (ansi.StringWidth(line.Plain())+screenColumns-1)/screenColumns)
 	}
 	return rows
 }

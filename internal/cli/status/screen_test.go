@@ -123,7 +123,7 @@ func TestWrapCommand_KeepsQuotedArguments(t *testing.T) {
 
 func TestWrapText_KeepsACommandOnOneLine(t *testing.T) {
 	t.Parallel()
-	got := wrapText("Keep it, or not (andon lift c-2).", 28, 5)
+	got := term.WrapText("Keep it, or not (andon lift c-2).", 28, 5)
 	if !slices.Equal(got, []string{"Keep it, or not", "(andon lift c-2)."}) {
 		t.Errorf("got %q", got)
 	}

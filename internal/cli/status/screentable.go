@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"andon/internal/cli/term"
 )
 
@@ -38,7 +40,7 @@ func chooseWidths(rows [][]string) []int {
 	total := len(columnGap) * (len(widths) - 1)
 	for column := range widths {
 		for _, row := range rows {
-			widths[column] = max(widths[column], countColumns(term.Tidy(row[column])))
+			widths[column] = max(widths[column], ansi.StringWidth(term.Tidy(row[column])))
 		}
 		total += widths[column]
 	}
@@ -52,7 +54,7 @@ func chooseWidths(rows [][]string) []int {
 func formatRow(headings, row []string, widths []int, maxLines int) (lines []term.Text) {
 	start := 0
 	for column, cell := range row {
-		for i, text := range wrapText(term.Tidy(cell), widths[column], maxLines) {
+		for i, text := range term.WrapText(term.Tidy(cell), widths[column], maxLines) {
 			if i == len(lines) {
 				lines = append(lines, term.Text{})
 			}
@@ -63,7 +65,7 @@ func formatRow(headings, row []string, widths []int, maxLines int) (lines []term
 			if headings[column] == "STATE" || headings[column] == "VERDICT" {
 				value = term.TextOf(term.Status(text))
 			}
-			padding := strings.Repeat(" ", max(0, start-countColumns(lines[i].Plain())))
+			padding := strings.Repeat(" ", max(0, start-ansi.StringWidth(lines[i].Plain())))
 			lines[i] = term.Textf("%s%s%s", lines[i], padding, value)
 		}
 		start += widths[column] + len(columnGap)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"andon/api"
 	"andon/api/client"
@@ -18,43 +19,32 @@ import (
 	"andon/order"
 )
 
-// addSearchFlags adds the flags of andon requests that search transcripts.
-func addSearchFlags(cmd *cobra.Command, search *api.TranscriptSearch) {
-	f := cmd.Flags()
-	f.StringVar(&search.Pattern, "search", "", "find the recorded sessions that contain this `TEXT`; needs --incident and --reason")
+// addSearchFlags adds the flags that only andon requests search has.
+func addSearchFlags(f *pflag.FlagSet, search *api.TranscriptSearch) {
 	f.StringVar(&search.Question, "ask", "", "instead of TEXT: a `QUESTION` about each session; needs --detector")
 	f.StringVar(&search.Detector, "detector", "", "with --ask: the `NAME` of a chat detector")
 	f.BoolVar(&search.Preview, "preview", false, "only count the sessions and estimate the tokens")
-	term.MustNotBeEmpty(cmd, "search")
-	term.MustNotBeEmpty(cmd, "ask")
 }
 
-// checkSearchFlags reports whether the command searches transcripts, and refuses flags that do not fit.
-func checkSearchFlags(cmd *cobra.Command, args []string, o *requestsOptions) (isSearch bool, err error) {
+// readSearch takes the text to search for from the arguments, and refuses flags that do not fit together.
+func readSearch(cmd *cobra.Command, args []string, o *requestsOptions) error {
 	search := &o.search
+	search.Pattern = strings.Join(args, "")
 	switch {
-	case search.Pattern != "" && search.Question != "":
-		return true, term.Usagef("", "Pass either a text to search for or --ask, but not both.")
-	case search.Question == "" && search.Detector != "":
-		return true, term.Usagef("", "--detector applies only to a question. Add --ask.")
-	case search.Pattern == "" && search.Question == "" && search.Preview:
-		return true, term.Usagef(searchRequests.With("--help"), "--preview applies only to a search of transcripts.")
+	case len(args) > 1:
+		return term.Usagef("", "A search of transcripts covers all callers, and takes only one text. If your text has spaces, put it in quotes.")
 	case search.Pattern == "" && search.Question == "":
-		return false, nil
+		return term.Misusef(cmd, "The argument TEXT is missing.")
+	case search.Pattern != "" && search.Question != "":
+		return term.Usagef("", "Pass either a text to search for or --ask, but not both.")
+	case search.Question == "" && search.Detector != "":
+		return term.Usagef("", "--detector applies only to a question. Add --ask.")
 	case search.Question != "" && search.Detector == "":
-		return true, term.Usagef("--detector reviewer", "--ask needs --detector, with the name of a chat detector in your gateways' configuration.")
-	case len(args) > 0:
-		return true, term.Usagef("", "A search of transcripts covers all callers, and takes only one text. If your text has spaces, put it in quotes.")
+		return term.Usagef("--detector reviewer", "--ask needs --detector, with the name of a chat detector in your gateways' configuration.")
 	case search.Preview && o.like.list != "":
-		return true, term.Usagef("", "A preview finds no callers, so you cannot use it with --make-list.")
+		return term.Usagef("", "A preview finds no callers, so you cannot use it with --make-list.")
 	}
-	others := []string{"model", "answered", "org", "key", "user", "outcome", "correction", "trace", "until", "oldest", "callers", "export", "like", "text-file", "by", "common", "common-text"}
-	for _, name := range others {
-		if cmd.Flags().Changed(name) {
-			return true, term.Usagef("", "You cannot use --%s in a search of transcripts.", name)
-		}
-	}
-	return true, nil
+	return nil
 }
 
 // completeSearch fills in the search from the flags that it shares with other forms of the command.

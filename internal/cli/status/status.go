@@ -14,7 +14,6 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/stoprows"
-	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -103,7 +102,6 @@ func (c *command) showStatus(ctx context.Context, watch, showAll bool, from stri
 	if err != nil {
 		return err
 	}
-	addLegacyProblems(s)
 	c.printStatus(s, showAll, fetchSetup(ctx, cl, s))
 	return nil
 }
@@ -128,7 +126,7 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	}
 	if len(o.Corrections) > 0 {
 		c.printCorrectionTable(w, o.Corrections)
-		c.printDoubts(w, o.Corrections)
+		c.printDoubts(w, o.Corrections, api.DoubtOlderGateway) // A problem above says it.
 		c.Fprintf(w, "\n")
 	}
 	c.printSentences(w, describeEnforcement(o))
@@ -143,9 +141,6 @@ func describeEnforcement(o *overview) []string {
 		lines = slices.Insert(lines, 0, noneInForce(o.Points))
 	default:
 		lines[0] = noneInForce(o.Points) + " " + lines[0]
-	}
-	if older := slicesx.Count(o.Points, problem.IsOlderGateway); older > 0 {
-		lines = append(lines, "An older release of Andon still runs on "+words.Plural(int64(older), "gateway")+".")
 	}
 	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.LimitsWarning() != "" }); limited > 0 {
 		lines = append(lines, fmt.Sprintf("%d of %d gateways cannot fully enforce every correction.", limited, len(o.Points)))
@@ -197,7 +192,7 @@ func isReconnecting(p api.Point) bool { return p.State == "sent" && p.LastSeen.I
 
 // hasProblem reports whether the table of gateways says something about this one that an operator should see.
 func hasProblem(p api.Point) bool {
-	return p.State != "synced" || p.Error != "" || p.LimitsWarning() != "" || len(p.StandIns)+len(p.Emergencies) > 0 || problem.IsOlderGateway(p)
+	return p.State != "synced" || p.Error != "" || p.LimitsWarning() != "" || len(p.Emergencies) > 0 || p.IsOlder
 }
 
 // noneInForce says that the control plane has no corrections in force. A gateway may all the
@@ -220,15 +215,12 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 	rows := [][]string{{"GATEWAY", "STATE", "LATEST", "RECEIVED", "LEASE", "REQUESTS", "CREDENTIAL", "VERSION", "NOTE"}}
 	for _, p := range ps {
 		note := p.Error
-		if note == "" && len(p.StandIns) > 0 {
-			note = "This gateway runs an older release, so it enforces a substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
-		}
 		if p.Overload != nil {
 			note = words.Join(" ", "An overload has recently refused "+words.Plural(p.Overload.Requests, "request")+".", note)
 		}
 		note = words.Join(" ", p.LimitsWarning(), note)
 		version := c.Cut(term.Dash(p.Version), 40)
-		if problem.IsOlderGateway(p) { // builds from source all have the same version
+		if p.IsOlder {
 			version += " (older)"
 		}
 		received := strconv.FormatUint(p.Revision, 10)
@@ -246,8 +238,6 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 // hits says how many calls a correction has affected, and when the last one was.
 func hits(v *api.Correction, now time.Time) string {
 	switch h := v.Hits; {
-	case h == nil && v.Counted != nil: // an older control plane
-		return words.Number(*v.Counted)
 	case h == nil:
 		return "-"
 	case h.Observed == 0 && h.DescribeChecks() != "":

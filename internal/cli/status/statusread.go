@@ -3,8 +3,6 @@ package status
 import (
 	"context"
 	"encoding/json/jsontext"
-	"errors"
-	"net/http"
 	"strconv"
 
 	"andon/api"
@@ -12,16 +10,12 @@ import (
 	"andon/internal/ops"
 )
 
-// This file asks the control plane for no more than each kind of output shows. An older control plane cannot do that,
-// or leaves something for the CLI to derive, so it is asked for everything.
+// This file asks the control plane for no more than each kind of output shows.
 
 // readForScreen returns the status with only the corrections that fit a screen.
 func (c *command) readForScreen(ctx context.Context, cl *term.Client) (*status, error) {
 	s := &status{}
 	err := ops.Call(ops.GetOverview).With("summary", strconv.Itoa(screenRows)).Message.Do(ctx, &cl.Client, s)
-	if isUnsupported(err) || err == nil && s.Summary == nil {
-		return c.status(ctx, cl)
-	}
 	return s, err
 }
 
@@ -29,9 +23,6 @@ func (c *command) readForScreen(ctx context.Context, cl *term.Client) (*status, 
 func (c *command) readForTable(ctx context.Context, cl *term.Client) (*status, error) {
 	s := &status{}
 	err := ops.Call(ops.GetOverview).WithFlag("brief", true).Message.Do(ctx, &cl.Client, s)
-	if isUnsupported(err) || err == nil && s.mayBeFromOlderControl() {
-		return c.status(ctx, cl)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -52,9 +43,6 @@ type statusForJSON struct {
 func (c *command) readForJSON(ctx context.Context, cl *term.Client) (any, error) {
 	s := &statusForJSON{}
 	err := ops.Call(ops.GetOverview).Message.Do(ctx, &cl.Client, s)
-	if isUnsupported(err) || err == nil && s.mayBeFromOlderControl() {
-		return c.status(ctx, cl)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -85,13 +73,4 @@ func appendPages[T any](ctx context.Context, cl *term.Client, corrections []T, a
 		all = append(all, page...)
 	}
 	return all, nil
-}
-
-// mayBeFromOlderControl reports whether a field is missing that control planes send since release 0.6.
-func (s *status) mayBeFromOlderControl() bool { return s.Recent == nil }
-
-// isUnsupported reports whether a request failed because the control plane lacks its route or one of its parameters.
-func isUnsupported(err error) bool {
-	problem, ok := errors.AsType[*term.Problem](err)
-	return ok && (problem.Status == http.StatusNotFound || problem.Status == http.StatusBadRequest)
 }

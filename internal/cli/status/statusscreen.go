@@ -96,7 +96,7 @@ func (s *screen) addGateways(o *overview) {
 // correctionNouns are the groups in which the status lists and counts corrections.
 var correctionNouns = [...]string{stoprows.Failed: "failed correction", stoprows.Unverified: "unverified correction", stoprows.Other: "other correction"}
 
-// summarizeLocally does the work of a control plane that is too old to send a summary.
+// summarizeLocally summarizes a complete list of corrections, as the control plane does for a short status.
 func summarizeLocally(all []api.Correction) (listed []api.Correction, summary *api.CorrectionSummary) {
 	entries := listEntries(all)
 	copies := map[string][]string{}
@@ -126,7 +126,7 @@ func (s *screen) addCorrections(listed []api.Correction, summary *api.Correction
 	if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[ends] != endsWhenLifted }) {
 		dropColumns(rows, "ENDS")
 	}
-	s.addTable(rows, 6, func(row int) string { return correctionNouns[stoprows.RankAssessment(findAssessment(&merged[row]))] })
+	s.addTable(rows, 6, func(row int) string { return correctionNouns[stoprows.RankAssessment(merged[row].Assessment)] })
 	s.countOmitted(correctionNouns[stoprows.Failed], summary.MoreFailed)
 	s.countOmitted(correctionNouns[stoprows.Unverified], summary.MoreUnverified)
 	s.countOmitted(correctionNouns[stoprows.Other], summary.MoreOther)

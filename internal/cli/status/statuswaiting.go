@@ -2,11 +2,8 @@ package status
 
 import (
 	"cmp"
-	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
-	"errors"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +15,6 @@ import (
 	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
-	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -66,33 +62,6 @@ func (s *status) describeOnCall() string {
 		}
 	}
 	return strings.Join(parts, "; ")
-}
-
-// describeOlderControl says what is unread if the control plane has no overview. The text is part of the JSON output.
-func describeOlderControl() string {
-	return "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use " +
-		words.Join(", ", problem.Approval.List.Command(), problem.Incident.List.Command(), problem.OnCall.List.Command())
-}
-
-// status asks for the overview with every detail. A control plane of an earlier release has none: it is
-// asked for its gateways and for what is in force.
-func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) {
-	s := &status{}
-	err := ops.Call(ops.GetOverview).Message.Do(ctx, &cl.Client, s)
-	if err == nil && s.Next != "" {
-		var rest api.CorrectionList
-		rest, err = cl.Corrections(ctx, false, s.Next)
-		s.Corrections, s.Next = append(s.Corrections, rest.Corrections...), ""
-		return s, err
-	}
-	if p := (*term.Problem)(nil); !errors.As(err, &p) || p.Status != http.StatusNotFound {
-		return s, err
-	}
-	o, err := c.overview(ctx, cl)
-	if err != nil {
-		return nil, err
-	}
-	return &status{overview: *o, outlook: outlook{Waiting: []api.WaitingItem{}, OnCall: []string{}, Unread: []string{describeOlderControl()}}}, nil
 }
 
 // chooseNext returns the most urgent item that the reader can act on, with the command to suggest for it. The result

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
@@ -17,23 +15,6 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/syncx"
 )
-
-func (c *command) watchCmd() *cobra.Command {
-	var from string
-	cmd := &cobra.Command{
-		Use: "watch", Short: "Follow events live until you press Ctrl-C",
-		Example: "  andon status --watch", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			return c.watch(cmd.Context(), cl, from)
-		},
-	}
-	cmd.Flags().StringVar(&from, "from", "", "resume after the event with this `ID`")
-	return cmd
-}
 
 // watch follows the events until Ctrl-C, or an answer that is a refusal.
 func (c *command) watch(ctx context.Context, cl *term.Client, last string) error {

@@ -3,12 +3,12 @@ package term
 import (
 	"context"
 	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	apiclient "andon/api/client"
 	"andon/internal/ops"
 )
 
@@ -90,7 +90,7 @@ func Unmarshal(raw jsontext.Value, out any) error {
 	if len(raw) == 0 {
 		return nil
 	}
-	if err := apiclient.Decode(raw, out); err != nil {
+	if err := json.Unmarshal(raw, out); err != nil {
 		return fmt.Errorf("cannot parse the control plane's response: %w", err)
 	}
 	return nil

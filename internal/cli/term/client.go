@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	apiclient "andon/api/client"
+	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // Client talks to the control planes of one installation.
@@ -201,8 +203,6 @@ func (cl *Client) explain(err error) error {
 	p, answered := err.(*Problem)
 	switch {
 	case answered && p.Hint != "":
-	case answered && p.Code == "unknown_route":
-		p.Hint = "The control plane runs an earlier release that lacks this feature. Upgrade the control plane first."
 	case answered && p.Code == "unknown_caller": // It is about a caller's API key, not an operator's token.
 	case answered && p.Status == http.StatusUnauthorized && cl.loggedIn:
 		p.Hint = LogIn.With().Command()
@@ -226,5 +226,21 @@ func (cl *Client) explain(err error) error {
 		}
 		return WithHint(err, hint)
 	}
+	if answered && describeOtherRelease(p) != "" {
+		p.Detail = words.EndSentence(p.Detail) + " " + describeOtherRelease(p)
+	}
 	return err
+}
+
+// describeOtherRelease says that the control plane which has rejected a request has another protocol than the CLI. It
+// returns "" if both have the same, or if that cannot be the cause.
+func describeOtherRelease(p *Problem) string {
+	isRejection := strings.HasPrefix(p.Type, "urn:andon:problem:") && p.Status < http.StatusInternalServerError
+	switch {
+	case !isRejection, p.Status == http.StatusUnauthorized, p.Protocol == order.Protocol:
+		return ""
+	case p.Protocol < order.Protocol:
+		return "The control plane runs an older release than this CLI, which may be the cause. Upgrade the control plane first."
+	}
+	return "The control plane runs a newer release than this CLI, which may be the cause. Upgrade the CLI."
 }

@@ -133,7 +133,6 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 	if c.verb() == "" && slices.ContainsFunc(c.Args, func(a string) bool { return a == "--config" || strings.HasPrefix(a, "--config=") }) {
 		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
 	}
-	spellFlags(root, c.Args, nil)
 	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
 	c.enableColor()
 	root.SetIn(c.Stdin)
@@ -239,9 +238,6 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 			parts := strings.Split(f.Name, "-")
 			if IsDimension(name) && !strings.Contains(f.Name, name) && !strings.HasPrefix(name, f.Name) { // --session is not a misspelling of --version.
 				return
-			}
-			if f.Name == "remind-in" { // Its old spelling --review-in is hidden.
-				parts = append(parts, "review")
 			}
 			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: parts, Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
 		})

@@ -1,7 +1,6 @@
 package term
 
 import (
-	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 // behavior that follows from them. The facts are stored in the command's annotations, under these keys.
 const (
 	nounFact         = "andon.noun"
-	keepsActionFact  = "andon.keeps_action"
 	recordsFact      = "andon.records"
 	offersShowFact   = "andon.offers_show"
 	showExampleFact  = "andon.show_example"
@@ -29,7 +27,6 @@ const (
 	dataFolderFact   = "andon.data_folder"
 	commonFlagsFact  = "andon.common_flags"
 	checkedFlagsFact = "andon.checked_flags"
-	formerVerbFact   = "andon.former_verb"
 )
 
 // inheritedFacts also hold for the verbs directly below a command, but not for a noun or a group below it.
@@ -50,9 +47,6 @@ func MarkNoun(cmd *cobra.Command, kind *kinds.Kind) {
 		SetKind(cmd, kind)
 	}
 }
-
-// KeepAction makes a noun run its own function without arguments, although it has a subcommand list.
-func KeepAction(noun *cobra.Command) { setFact(noun, keepsActionFact, "") }
 
 // OfferListAndShow makes help and completion offer list and show for a noun that does not declare them. records
 // is what it lists, such as "API keys".
@@ -115,14 +109,6 @@ func SetCommonFlags(cmd *cobra.Command, names string) { setFact(cmd, commonFlags
 // CommonFlags returns the names of SetCommonFlags.
 func CommonFlags(cmd *cobra.Command) []string {
 	return strings.Fields(cmd.Annotations[commonFlagsFact])
-}
-
-// SetFormerVerb records the released name of a renamed subcommand, so that a misspelling of it gets a suggestion.
-func SetFormerVerb(cmd *cobra.Command, verb string) { setFact(cmd, formerVerbFact, verb) }
-
-// FormerVerb returns the name of SetFormerVerb, or today's name if the command was not renamed.
-func FormerVerb(cmd *cobra.Command) string {
-	return cmp.Or(cmd.Annotations[formerVerbFact], cmd.Name())
 }
 
 func setFact(cmd *cobra.Command, key, value string) {

@@ -3,7 +3,6 @@ package term
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 
 	"andon/api"
@@ -20,10 +19,5 @@ func (c *Command) FetchHolds(ctx context.Context, filters ...string) (api.HoldLi
 	if len(filters) > maxStepFilters {
 		return Fetch(ctx, c, withAllSteps)
 	}
-	list, err := Fetch(ctx, c, withAllSteps.With("steps", cmp.Or(strings.Join(filters, ","), ops.NoSteps)))
-	problem, isProblem := errors.AsType[*Problem](err)
-	if isProblem && problem.Code == "invalid_query" { // An earlier control plane always sends the steps.
-		return Fetch(ctx, c, withAllSteps)
-	}
-	return list, err
+	return Fetch(ctx, c, withAllSteps.With("steps", cmp.Or(strings.Join(filters, ","), ops.NoSteps)))
 }

@@ -28,11 +28,10 @@ func (c *Command) addNouns(root *cobra.Command) {
 
 func (c *Command) setUpNoun(cmd *cobra.Command) {
 	n := noun{Command: c, list: below(cmd, "list"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
-	switch {
-	case n.list == nil:
+	if n.list == nil {
 		original := *cmd // It keeps the function that lists.
 		n.list = &original
-	case !hasFact(cmd, keepsActionFact):
+	} else {
 		n.run = n.listed
 	}
 	if usage := strings.Fields(cmd.Use); len(usage) > 1 {
@@ -40,7 +39,7 @@ func (c *Command) setUpNoun(cmd *cobra.Command) {
 	}
 	cmd.Args = n.args
 	cmd.RunE = n.do
-	if hasFact(cmd, recordsFact) && !cmd.Hidden {
+	if hasFact(cmd, recordsFact) {
 		addReadingVerbs(cmd)
 	}
 }
@@ -93,9 +92,9 @@ type noun struct {
 	run        func(*cobra.Command, []string) error
 }
 
-// verb splits ls or show off the arguments.
+// verb splits list or show off the arguments.
 func verb(args []string) (string, []string) {
-	if len(args) > 0 && slices.Contains([]string{"ls", "list", "show"}, args[0]) {
+	if len(args) > 0 && (args[0] == "list" || args[0] == "show") {
 		return args[0], args[1:]
 	}
 	return "", args
@@ -117,12 +116,10 @@ func (n *noun) args(cmd *cobra.Command, args []string) error {
 	return n.valid(cmd, rest)
 }
 
-// resemblesVerb reports whether an argument is probably a mistyped verb of a noun, and not the name of a record. Only
-// the verbs that were declared with the noun count, so that a name does not stop working when a command moves there.
+// resemblesVerb reports whether an argument is probably a mistyped verb of a noun, and not the name of a record.
 func resemblesVerb(noun *cobra.Command, argument string) bool {
 	return slices.ContainsFunc(noun.Commands(), func(sub *cobra.Command) bool {
-		hasMovedHere := len(sub.SuggestFor) > 0
-		return !hasMovedHere && !hasFact(sub, generatedFact) && resembles(argument, FormerVerb(sub))
+		return !hasFact(sub, generatedFact) && resembles(argument, sub.Name())
 	})
 }
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 	"unicode/utf8"
+
+	"github.com/charmbracelet/x/ansi"
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -90,41 +90,48 @@ func SeverityColumn(heading string) ColoredColumn {
 // Table prints rows in columns, with numbers aligned right. The first row is the heading.
 func Table(w io.Writer, rows [][]string, colored ...ColoredColumn) {
 	alignNumbers(rows)
+	widths := map[int]int{}
+	for i, row := range rows {
+		for column, cell := range row {
+			row[column] = Tidy(cell)
+		}
+		rows[i] = dropEmptyEnd(row)
+		for column := range len(rows[i]) - 1 { // The last cell may be as long as it likes.
+			widths[column] = max(widths[column], ansi.StringWidth(row[column]))
+		}
+	}
+	painter := renderer{colors: hasColor(w)}
 	var table strings.Builder
-	tw := tabwriter.NewWriter(&table, 0, 4, 2, ' ', 0)
-	for _, row := range rows {
-		for i, cell := range row {
-			row[i] = Tidy(cell)
+	for i, row := range rows {
+		line := ""
+		for column, cell := range row {
+			padding := strings.Repeat(" ", max(0, widths[column]-ansi.StringWidth(cell))+2)
+			if i > 0 && column < len(rows[0]) {
+				cell = painter.paint(chooseStyle(colored, rows[0][column], cell), cell)
+			}
+			line += cell + padding
 		}
-		fmt.Fprintln(tw, strings.TrimRight(strings.Join(row, "\t"), "\t "))
+		table.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
-	_ = tw.Flush()
-	lines := slices.Collect(strings.Lines(table.String()))
-	if hasColor(w) {
-		for i := 1; i < len(rows); i++ {
-			lines[i] = paintRow(lines[i], rows[0], rows[i], colored)
-		}
-	}
-	_, _ = io.WriteString(w, strings.Join(lines, ""))
+	_, _ = io.WriteString(w, table.String())
 }
 
-// paintRow adds color to the cells in a line of a table. Color must come after the alignment, which would count its
-// codes as characters.
-func paintRow(line string, head, cells []string, colored []ColoredColumn) string {
-	var out strings.Builder
-	for i, cell := range cells[:min(len(cells), len(head))] {
-		cell = strings.TrimSpace(cell)
-		var cellStyle style
-		for _, column := range colored {
-			if column.heading == head[i] {
-				cellStyle = column.styleOf(cell)
-			}
-		}
-		padding, rest, _ := strings.Cut(line, cell)
-		out.WriteString(padding + renderer{colors: true}.paint(cellStyle, cell))
-		line = rest
+// dropEmptyEnd returns a row without the empty cells at its end.
+func dropEmptyEnd(row []string) []string {
+	for len(row) > 0 && strings.TrimSpace(row[len(row)-1]) == "" {
+		row = row[:len(row)-1]
 	}
-	return out.String() + line
+	return row
+}
+
+// chooseStyle returns the style of a cell under a heading.
+func chooseStyle(colored []ColoredColumn, heading, cell string) (chosen style) {
+	for _, column := range colored {
+		if column.heading == heading {
+			chosen = column.styleOf(cell)
+		}
+	}
+	return chosen
 }
 
 var numericCell = regexp.MustCompile(`^\$?[0-9][0-9,]*(\.[0-9]+)? ?(%|ms|s|m|h|d|min|[kMG]?B)?$`)
@@ -138,7 +145,7 @@ func alignNumbers(rows [][]string) {
 				continue
 			}
 			cell := row[column]
-			width = max(width, utf8.RuneCountInString(cell))
+			width = max(width, ansi.StringWidth(cell))
 			if numericCell.MatchString(cell) {
 				numbers++
 			} else if i > 0 && cell != "" && cell != "-" {

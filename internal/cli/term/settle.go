@@ -37,15 +37,9 @@ func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.T
 		}
 		return Uncertain(fmt.Errorf("the command for correction %s was accepted, but Andon cannot check which gateways enforce it: %w", id, err), o.Undo)
 	}
-	if !o.Told && !slices.ContainsFunc(o.Warn, StandIn) { // not every answer to a command has the correction's warnings
-		o.Warn = slices.Concat(o.Warn, slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return !StandIn(w) }))
-	}
 	v.Warnings, v.Named, v.Instead = o.Warn, o.Named, o.Instead
 	return c.settled(&v, pending, wait, o)
 }
-
-// StandIn reports whether a warning says that a gateway enforces a stricter form.
-func StandIn(w api.Warning) bool { return w.Code == "stand_in" }
 
 // Everywhere waits until every gateway has an accepted change, and prints those that do not. The
 // change stays valid in either case. what describes it in errors.

@@ -6,12 +6,10 @@ import (
 	"encoding/json/jsontext"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -109,13 +107,9 @@ func (c *Command) showTasks(ctx context.Context, id string) error {
 		return err
 	}
 	list, err := Do(ctx, cl, ops.Call(ops.ListTasks).With("id", id))
-	if p := (*Problem)(nil); errors.As(err, &p) && p.Code == "invalid_query" { // an earlier control plane, which only lists open tasks
-		list, err = Do(ctx, cl, ops.Call(ops.ListTasks))
-	}
 	if err != nil {
 		return err
 	}
-	list.Tasks = slices.DeleteFunc(list.Tasks, func(t api.Task) bool { return t.ID != id })
 	if c.Output == "json" && len(list.Tasks) > 0 {
 		return c.JSON(list.Tasks)
 	}

@@ -1,6 +1,6 @@
 package term
 
-// AcceptsSubstitute reports whether err asks to accept what an older gateway or an endpoint enforces instead of a
+// AcceptsSubstitute reports whether err asks to accept what an endpoint enforces instead of a
 // correction, and the operator does. Without a terminal, only yes accepts it.
 func (c *Command) AcceptsSubstitute(err error, yes bool) bool {
 	p, ok := err.(*Problem)

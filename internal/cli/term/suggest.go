@@ -61,12 +61,12 @@ func unknownName(cmd *cobra.Command, name string) error {
 const maxSuggestions = 3
 
 // likeCommands returns the visible commands that a user may have meant by an unknown subcommand of cmd. It prefers a
-// command with exactly this name further down, then a similar subcommand, and then a similar old spelling.
+// command with exactly this name further down to a similar subcommand.
 func likeCommands(cmd *cobra.Command, name string) []*words.Action {
 	if same := meant[strings.ToLower(name)]; same != nil && !cmd.HasParent() {
 		return slicesx.Map(same, func(line string) *words.Action { return CommandLine(strings.Fields(line)...) })
 	}
-	var exact, similar, renamed []*words.Action
+	var exact, similar []*words.Action
 	for _, child := range cmd.Commands() {
 		if child.Hidden {
 			continue
@@ -77,31 +77,18 @@ func likeCommands(cmd *cobra.Command, name string) []*words.Action {
 				exact = append(exact, ActionOf(sub))
 			case sub == child && resembles(name, sub.Name()):
 				similar = append(similar, ActionOf(sub))
-			case sub == child && resembles(name, FormerVerb(sub)), resemblesMoved(name, sub):
-				renamed = append(renamed, ActionOf(sub))
 			}
 		}
 	}
 	if len(exact) == 0 {
 		exact = similar
-		if len(similar) == 0 || len(name) > 4 { // A short word resembles too many others.
-			exact = append(similar, renamed...)
-		}
 	}
 	return exact[:min(len(exact), maxSuggestions)]
 }
 
-// resemblesMoved reports whether a typed word resembles a name of a command that users expect further up, which the
-// command says with SuggestFor.
-func resemblesMoved(typed string, cmd *cobra.Command) bool {
-	return slices.ContainsFunc(cmd.SuggestFor, func(name string) bool {
-		return resembles(typed, name) || resembles(typed, cmd.Name())
-	})
-}
-
 // guessedVerbs maps verbs that users try below a noun to the verb that Andon has.
 var guessedVerbs = map[string]string{
-	"new": "create", "open": "create", "get": "show", "view": "show", "describe": "show", "edit": "update",
+	"ls": "list", "add": "create", "new": "create", "open": "create", "get": "show", "view": "show", "describe": "show", "edit": "update",
 	"delete": "revoke", "rm": "revoke", "remove": "revoke", "deny": "decline", "resolve": "status", "exempt": "except",
 	"ack": "assess", "acknowledge": "assess",
 }

@@ -1,7 +1,6 @@
 package term
 
 import (
-	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -49,24 +48,4 @@ func below(cmd *cobra.Command, name string) *cobra.Command {
 // hasName reports whether a command has a name or alias.
 func hasName(cmd *cobra.Command, name string) bool {
 	return strings.HasPrefix(cmd.Use, name) && cmd.Name() == name || cmd.HasAlias(name) // The prefix is quicker to check.
-}
-
-// CopyCommand returns a command with another name that does the same as the original, and has the same help and
-// facts. Both share one set of flags. The copy is visible, and has no parent, aliases or subcommands.
-func CopyCommand(original *cobra.Command, name string) *cobra.Command {
-	original.Flags() // Cobra creates the set on first use.
-	cmd := *original
-	cmd.ResetCommands()
-	cmd.Use = name + strings.TrimPrefix(original.Use, original.Name())
-	cmd.Aliases = nil
-	cmd.SuggestFor = nil
-	cmd.GroupID = ""
-	cmd.Hidden = false
-	cmd.Annotations = maps.Clone(original.Annotations)
-	for _, key := range inheritedFacts {
-		if value, ok := findFact(original, key); ok {
-			setFact(&cmd, key, value)
-		}
-	}
-	return &cmd
 }

@@ -229,3 +229,12 @@ func flagError(err error) error {
 	}
 	return Usagef("--"+name+" "+example, "The value of --%s must be %s, not %q.", name, what, value)
 }
+
+// visitUnsorted calls visit for each flag. Every start of the program visits the flags of all commands, and
+// sorting them would take longer than the visits.
+func visitUnsorted(flags *pflag.FlagSet, visit func(*pflag.Flag)) {
+	sorted := flags.SortFlags
+	flags.SortFlags = false
+	flags.VisitAll(visit)
+	flags.SortFlags = sorted
+}

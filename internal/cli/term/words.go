@@ -55,8 +55,6 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 		return "Enforced on " + gateways + ", but more strictly than you asked."
 	case limited > 0:
 		return fmt.Sprintf("Fully enforced on %d of %d gateways.", synced, len(v.Effect.Points))
-	case slices.ContainsFunc(v.Warnings, StandIn) && !v.Quiet:
-		return "Enforced on " + gateways + ". Gateways that run an older release enforce a stricter substitute."
 	}
 	return "Enforced on " + gateways + "."
 }

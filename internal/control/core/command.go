@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/syncx"
 	"andon/ledger"
@@ -33,7 +32,6 @@ type Hooks struct {
 	Hear     func(context.Context)                                             // waits for those reports; no lock is held
 	Evidence func(ctx context.Context, s *state.State, drafts []Draft) []Draft // adds entries for evidence that these entries require
 	CanSign  func(s *state.State, entries []ledger.Entry) error                // error if the resulting order cannot be signed
-	Writing  func(s *state.State, entries []ledger.Entry)                      // warns older gateways of entries that are about to be written; mu is not held; may be nil
 	Issue    func(s *state.State, o *order.Order, durable time.Time)           // sends the order to the gateways; mu is held
 	Follow   func(s *state.State, e ledger.Entry)                              // applies changed keys and CAs; mu is held
 	Written  func(s *state.State, entries []ledger.Entry) (finish func())      // starts collecting evidence; finish stores erasures outside of the ledger once no lock is held, and may be nil
@@ -124,9 +122,6 @@ func (c *Core) commit(ctx context.Context, queue *syncx.LongMutex, actor string,
 		}
 		if err := c.Hooks.CanSign(c.state, entries); err != nil {
 			return nil, err
-		}
-		if c.Hooks.Writing != nil {
-			c.Hooks.Writing(c.state, entries)
 		}
 		_, err = c.Cfg.Log.Append(ctx, c.state.Size, entries...)
 		if err == nil || isStorageFailure(ctx, err) {
@@ -275,17 +270,6 @@ type Private struct {
 func (d Draft) Entry() ledger.Entry {
 	if p, ok := d.Body.(Private); ok {
 		return ledger.Entry{Type: d.Kind, Body: Body(p.Body), Personal: p.Values}
-	}
-	switch b := d.Body.(type) {
-	case entry.CreatedBody:
-		b.Correction = WithNeeds(b.Correction)
-		d.Body = b
-	case entry.AdoptedBody:
-		b.Corrections = slices.Clone(b.Corrections)
-		for i := range b.Corrections {
-			b.Corrections[i] = WithNeeds(b.Corrections[i])
-		}
-		d.Body = b
 	}
 	return ledger.Entry{Type: d.Kind, Body: Body(d.Body)}
 }

@@ -20,9 +20,6 @@ func (r *clockReading) advanceTo(now time.Time) time.Time {
 // NoteGatewayClock takes the time from a heartbeat. Only the clock that is furthest ahead is kept, so a single
 // gateway that is behind cannot shorten a correction.
 func (c *Core) NoteGatewayClock(reported time.Time) {
-	if reported.IsZero() { // An older gateway reports no time.
-		return
-	}
 	now := c.Cfg.Now()
 	kept := c.findGatewayClock(now)
 	if kept == nil || !reported.Before(kept.advanceTo(now).Add(-clockSlack)) {

@@ -13,20 +13,6 @@ import (
 	"andon/plan"
 )
 
-// Gateways of an earlier release do not understand every correction. They get stand-ins for
-// those (correction.StandIn), as part of the whole state.
-
-// WithNeeds adds the features that a gateway needs for a new correction. They are written
-// to the ledger, so that a replay gives the same order.
-func WithNeeds(c correction.Correction) correction.Correction {
-	for _, name := range correction.NeedsOf(&c) {
-		if !slices.Contains(c.Needs, name) {
-			c.Needs = append(slices.Clip(c.Needs), name)
-		}
-	}
-	return c
-}
-
 // TermsAgainst lists the orgs whose terms forbid a correction, or demand more notice than
 // it gives.
 func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {

@@ -83,7 +83,7 @@ type ChangedBody struct {
 
 	Except *correction.Scope `json:"except,omitzero"` // all its exceptions from now on
 	Spares *correction.Scope `json:"spares,omitzero"` // the exception that was added
-	Needs  []string          `json:"needs,omitempty"` // with Except or UsersOut: features that gateways need; see correction.StandIn
+	Needs  []string          `json:"needs,omitempty"` // with Except or UsersOut, only in entries of releases up to 0.7; it is part of the policy's hash
 
 	UsersOut []string `json:"users_out,omitempty"` // instead of Except: values that leave the users of the scope
 
@@ -156,12 +156,13 @@ type MeasuredBody struct {
 type PointBody struct {
 	Name     string   `json:"name"`
 	Version  string   `json:"version,omitempty"`
-	Features []string `json:"features,omitempty"`
+	Protocol int      `json:"protocol,omitzero"`
+	Features []string `json:"features,omitempty"` // only in entries of releases up to 0.7
 	Models   []string `json:"models,omitempty"`
 	change.Setup
 	Abilities
 
-	RecordStore string `json:"record_store,omitempty"` // ID of its request records; older gateways have none
+	RecordStore string `json:"record_store,omitempty"` // ID of its request records; empty in entries of early releases
 
 	Issuers []order.Issuer `json:"issuers,omitempty"` // whose tokens it accepts
 }

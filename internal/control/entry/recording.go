@@ -8,7 +8,7 @@ const TypeRecordingChanged = "point.recording_changed"
 type RecordingBody struct {
 	Name        string `json:"name"`
 	Transcripts bool   `json:"transcripts"`
-	Store       string `json:"store,omitempty"`     // ID of its transcripts; older gateways have none
+	Store       string `json:"store,omitempty"`     // ID of its transcripts; empty in entries of early releases
 	Continues   bool   `json:"continues,omitempty"` // It was recording already, so only Store is news.
 	Lost        bool   `json:"lost,omitempty"`      // It no longer has the transcripts of its previous store.
 	Usual       bool   `json:"usual,omitzero"`      // It is a new ephemeral gateway in a fleet that was recording already.

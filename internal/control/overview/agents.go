@@ -10,7 +10,7 @@ import (
 )
 
 // agents are the agent sessions that have lately received dangerous tool calls, and are not stopped. Usually their
-// cases stand for them, so they are listed only if default cases are off or a gateway is too old.
+// cases stand for them, so they are listed only if default cases are off.
 func (m *maker) agents() (out []api.WaitingItem, err error) {
 	request := ops.Call(ops.ListAgentSessions).WithFlag("dangerous", true).WithFlag("brief", true).With("limit", "20")
 	got, err := read(m, request)
@@ -23,7 +23,7 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 		}
 		owner := cmp.Or(a.App, a.Key, a.Org, "a caller without an API key")
 		did := words.Called(words.AndFew(a.MatchedRules, 3))
-		if len(a.MatchedRules) == 0 { // Older gateways report only the sets.
+		if len(a.MatchedRules) == 0 { // The signals of early releases have only the sets.
 			did = "made dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
 		}
 		out = append(out, api.WaitingItem{

@@ -267,14 +267,6 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if r.Ended {
 			t.Says = "Correction " + r.ID + " " + now + " again because a backup was restored, although gateway " + r.Gateway + " reports that it had ended: " + r.Says
 		}
-		if r.StandIn != "" {
-			t.Says += ". " + r.StandIn
-			t.Yours = m.may(ops.DropRecovered.Spec)
-			t.Action = t.OrAction
-			t.Route = t.OrRoute
-			t.OrAction = nil
-			t.OrRoute = ""
-		}
 		if r.Approval != "" {
 			t.Says += ". Ending the correction is waiting for approval request " + r.Approval
 			t.OrAction = words.ShowApproval.On(r.Approval)

@@ -58,7 +58,7 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			t.Action = words.ListSigningKeys.With()
 			t.Route = ops.ListSigningKeys.Spec.RequestLine()
 		case p.Foreign && restored:
-			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that the restored backup lacks, and may miss new ones. If the gateway runs an older release, upgrade it now so that those corrections are not lost", true
+			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that the restored backup lacks, and may miss new ones", true
 			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Foreign:
 			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that this control plane has no record of. If this persists, the control plane's data folder is new or outdated, so restore a backup", true

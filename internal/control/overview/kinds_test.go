@@ -61,7 +61,8 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 	case *api.CorrectionList:
 		v := addTo(&r.Corrections)
 		v.Correction = correction.Correction{ID: "c-1", Kind: correction.Use, Params: correction.Params{Filter: &correction.Filter{}}}
-		must(t, ready.Add(v.Params.Filter, []string{"sql"}))
+		must(t, ready.Use(&v.Params, []string{"sql"}))
+		v.Params = correction.Params{Filter: ready.Expand(&v.Params)} // as release 0.4 has stored it
 		v.ReviewBy = earlier
 		v.Warnings = []api.Warning{{Code: "spares_nobody", Detail: "The exception exempts nobody."}}
 		v.Warnings = append(v.Warnings, api.Warning{Code: api.WarningResponsesWithheld, Detail: "It has withheld 5 responses."})
@@ -253,22 +254,6 @@ func TestProblems_HarmRanksAboveBookkeeping(t *testing.T) {
 			t.Fatalf("the order is %v, want %v", got, want)
 		}
 		expectTexts(t, printStatus(t, serveOverview(t, &api.Overview{Waiting: items[1:]})), "next: andon gateways\n")
-	})
-}
-
-func TestProblems_StatusKeepsItsWarningsWithAnOlderControlPlane(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		current := makeTroubledOverview(t)
-		older := &api.Overview{Points: current.Points, Corrections: current.Corrections}
-		for _, o := range []*api.Overview{current, older} {
-			status := printStatus(t, serveOverview(t, o))
-			for _, warning := range []string{"Emergency order e-1", "Agent hooks are off", "exempts nobody", "older version of the built-in rules"} {
-				if strings.Count(status, warning) != 1 {
-					t.Errorf("want %q once in:\n%s", warning, status)
-				}
-			}
-		}
 	})
 }
 

@@ -48,9 +48,6 @@ func (m *maker) counts() (*api.Overview, error) {
 	if _, err := read(m, m.listCorrections().With("limit", "1")); err != nil { // the caller may count them
 		return nil, err
 	}
-	for i := range m.out.Points {
-		m.out.Points[i].Features = nil
-	}
 	open, err := read(m, ops.Call(ops.ListIncidents).WithFlag("open", true).With("limit", "1"))
 	if err != nil {
 		m.failed("incidents", err)
@@ -59,7 +56,7 @@ func (m *maker) counts() (*api.Overview, error) {
 	return m.out, nil
 }
 
-// nameModelsOnce leaves out the features of gateways, and lists each model only for the first gateway
+// nameModelsOnce lists each model only for the first gateway
 // that serves it. In a large fleet, these are most of a short overview.
 func nameModelsOnce(points []api.Point) {
 	named := map[string]bool{}
@@ -70,7 +67,7 @@ func nameModelsOnce(points []api.Point) {
 				first, named[name] = append(first, name), true
 			}
 		}
-		points[i].Models, points[i].Features = first, nil
+		points[i].Models = first
 	}
 }
 

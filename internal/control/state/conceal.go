@@ -153,7 +153,8 @@ func Conceal(c correction.Correction) correction.Correction {
 	}
 	if c.Params.Filter != nil {
 		filter := *c.Params.Filter // The number of its texts stays, because descriptions show it.
-		filter.Patterns, filter.Regexps = slicesx.Map(filter.Patterns, ConcealText), slicesx.Map(filter.Regexps, ConcealText)
+		filter.Patterns = slicesx.Map(filter.Patterns, ConcealText)
+		filter.Regexps = slicesx.Map(slices.Concat(filter.Regexps, c.Params.Ready), ConcealText) // A set of rules counts as one.
 		if filter.UsesFingerprint() {
 			filter.Like, filter.Fingerprint = ConcealText(filter.Like), ""
 		}

@@ -16,7 +16,7 @@ const ServedRecently = 7 * 24 * time.Hour
 type Departure struct {
 	Gateway      string
 	Joined, Left time.Time
-	RecordStore  string // ID of those records, by which they are recognized if it returns; older gateways have none
+	RecordStore  string // ID of those records, by which they are recognized if it returns; empty in entries of early releases
 }
 
 // LostDisk is the period whose request records a gateway lacks, because it was started with another disk at its end.

@@ -14,7 +14,7 @@ import (
 
 // RecordingHistory says when a gateway has recorded transcripts. Times of things that never happened are zero.
 type RecordingHistory struct {
-	Store    string    // ID of its transcripts; empty for an older gateway
+	Store    string    // ID of its transcripts; empty in entries of early releases
 	First    time.Time // when it first recorded
 	Stopped  time.Time // when it last stopped recording
 	Resumed  time.Time // when it last began again

@@ -27,7 +27,6 @@ type Book struct {
 	holders  map[string]*holder
 	weight   int
 	capacity int
-	older    []string // see Reply.Older; replaced, never changed
 	shared
 
 	sessions         map[uint64]Session
@@ -115,7 +114,7 @@ func (b *Book) put(h *holder, r Record) bool {
 
 // Apply takes a gateway's request, and returns the reply. retries is order.Lease.Retries.
 func (b *Book) Apply(r *Request, now time.Time, retries map[string]uint64) *Reply {
-	reply := &Reply{Epoch: b.id, Older: b.older}
+	reply := &Reply{Epoch: b.id}
 	if h := b.findHolder(r.Gateway); h == nil {
 		b.addLoss(Loss{Cause: CauseFull, At: now})
 	} else {
@@ -151,7 +150,7 @@ func (b *Book) Apply(r *Request, now time.Time, retries map[string]uint64) *Repl
 }
 
 // addHeard raises the records of a silent gateway to what another one has last heard from it. That covers the last
-// moment of a gateway that was killed, and gateways of earlier releases.
+// moment of a gateway that was killed.
 func (b *Book) addHeard(heard Holder, now time.Time) {
 	if _, merged := b.Merged[heard.Name]; merged {
 		return
@@ -164,7 +163,7 @@ func (b *Book) addHeard(heard Holder, now time.Time) {
 	if h.Final {
 		return
 	}
-	if h.Risk == CauseOlder && !h.Witnessed {
+	if h.Risk == CauseUnsaved && !h.Witnessed {
 		h.Witnessed, h.changed = true, true
 	}
 	for _, record := range heard.Records {

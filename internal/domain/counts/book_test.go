@@ -106,7 +106,7 @@ func TestBook_ReportsLosses(t *testing.T) {
 		"reconnects after an outage":   {restart, &Request{Gateway: "gw-1", Boot: "first"}, nil},
 		"restarts with its disk":       {restart, &Request{Gateway: "gw-1", Boot: "second", Restored: true}, nil},
 		"restarts without its disk":    {restart, &Request{Gateway: "gw-1", Boot: "second"}, []Cause{CauseOutage}},
-		"an older gateway is gone":     {withOlder, nil, []Cause{CauseOlder}},
+		"an older gateway is gone":     {withOlder, nil, []Cause{CauseUnsaved}},
 		"another gateway has heard it": {withOlder, &Request{Gateway: "gw-2", Boot: "first", Heard: []Holder{{Name: "gw-1"}}}, nil},
 		"it is upgraded on its disk":   {withOlder, &Request{Gateway: "gw-1", Boot: "second", Restored: true}, nil},
 	} {

@@ -12,7 +12,7 @@ type Cause string
 // The causes. Books store their values.
 const (
 	CauseOutage  Cause = "outage"  // a gateway disappeared while no control plane took its counts
-	CauseOlder   Cause = "older"   // a gateway that does not save its counts disappeared, and no other one had heard it
+	CauseUnsaved Cause = "older"   // a gateway that does not save its counts disappeared, and no other one had heard it
 	CauseUnaware Cause = "unaware" // a running gateway does not load the counts of those that left before it started
 	CauseFull    Cause = "full"    // the book had no room
 	CauseDamaged Cause = "damaged" // the stored book could not be read completely
@@ -74,7 +74,8 @@ func (b *Book) addLoss(loss Loss) {
 	b.sharedChanged = true
 }
 
-// Observe notes which gateways send heartbeats. One that does so without saving its counts is of an earlier release.
+// Observe notes which gateways send heartbeats. One that does so without saving its counts puts them at risk,
+// for example because its bus denies the subject.
 func (b *Book) Observe(running []Process, now time.Time) {
 	alive := map[string]bool{}
 	for _, p := range running {
@@ -89,7 +90,7 @@ func (b *Book) Observe(running []Process, now time.Time) {
 			if h.Risk != "" && !h.Witnessed {
 				inherited = Loss{Cause: h.Risk, Gateway: p.Name, At: h.Seen}
 			}
-			h.status = status{Boot: h.Boot, Risk: CauseOlder, RiskBoot: p.Boot, RiskSince: p.Seen, Inherited: inherited}
+			h.status = status{Boot: h.Boot, Risk: CauseUnsaved, RiskBoot: p.Boot, RiskSince: p.Seen, Inherited: inherited}
 			h.changed = true
 			delete(b.Merged, p.Name)
 		}
@@ -98,11 +99,7 @@ func (b *Book) Observe(running []Process, now time.Time) {
 			h.Seen, h.Running, h.Witnessed = p.Seen, true, false
 		}
 	}
-	b.older = nil
 	for name, h := range b.holders {
-		if h.Risk == CauseOlder && alive[name] {
-			b.older = append(b.older, name)
-		}
 		if h.Running && !alive[name] && now.Sub(h.Seen) > returnWithin {
 			h.Running, h.changed = false, true
 		}
@@ -128,7 +125,7 @@ func (b *Book) ListLosses() []Loss {
 		case h.Risk == "":
 		case !h.Running && !h.Witnessed:
 			losses = append(losses, Loss{Cause: h.Risk, Gateway: name, At: h.Seen})
-		case h.Running && h.Risk == CauseOlder && h.Seen.After(h.RiskSince):
+		case h.Running && h.Risk == CauseUnsaved && h.Seen.After(h.RiskSince):
 			if left := b.findLastDeparture(h.RiskSince); !left.IsZero() {
 				losses = append(losses, Loss{Cause: CauseUnaware, Gateway: name, At: left})
 			}

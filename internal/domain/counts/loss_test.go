@@ -22,7 +22,7 @@ func TestBook_KeepsTheLatestLossOfEachCauseAndGateway(t *testing.T) {
 	}{
 		"within a second": {Loss{CauseOutage, "gw-1", second.Add(-1)}, []Loss{first}},
 		"a second later":  {Loss{CauseOutage, "gw-1", second}, []Loss{{CauseOutage, "gw-1", second}}},
-		"another cause":   {Loss{CauseOlder, "gw-1", second}, []Loss{{CauseOlder, "gw-1", second}, first}},
+		"another cause":   {Loss{CauseUnsaved, "gw-1", second}, []Loss{{CauseUnsaved, "gw-1", second}, first}},
 		"another gateway": {Loss{CauseOutage, "gw-2", start}, []Loss{first, {CauseOutage, "gw-2", start}}},
 	} {
 		b := NewBook()
@@ -39,12 +39,12 @@ func TestBook_ARequestEndsTheRiskOfALoss(t *testing.T) {
 		witnessed bool
 		want      []Cause
 	}{
-		"the same process saves after all":   {"older", false, nil},
-		"another process":                    {"second", false, []Cause{CauseOlder}},
+		"the same process saves after all":   {"unsaved", false, nil},
+		"another process":                    {"second", false, []Cause{CauseUnsaved}},
 		"another gateway has saved the rest": {"second", true, nil},
 	} {
 		b := NewBook()
-		b.holders["gw-1"] = &holder{Risk: CauseOlder, RiskBoot: "older", Witnessed: tc.witnessed}
+		b.holders["gw-1"] = &holder{Risk: CauseUnsaved, RiskBoot: "unsaved", Witnessed: tc.witnessed}
 		b.Apply(&Request{Gateway: "gw-1", Boot: tc.boot}, start, nil)
 		checkEqual(t, name, listCauses(b), tc.want)
 	}
@@ -69,7 +69,7 @@ func TestBook_Observe(t *testing.T) {
 	stillRunning := status{Boot: "first", Seen: later, Running: true}
 	stopped := status{Boot: "first", Seen: start, Final: true}
 	missed := status{Boot: "first", Seen: start}
-	older := status{Boot: "first", Seen: later, Running: true, Risk: CauseOlder, RiskBoot: "older", RiskSince: later}
+	unsaved := status{Boot: "first", Seen: later, Running: true, Risk: CauseUnsaved, RiskBoot: "unsaved", RiskSince: later}
 	witnessed := running
 	witnessed.Witnessed = true
 	for name, tc := range map[string]struct {
@@ -78,21 +78,20 @@ func TestBook_Observe(t *testing.T) {
 		now     time.Time
 		want    status
 		changed bool
-		older   []string
 	}{
-		"a heartbeat":                   {running, []Process{{"gw-1", "first", later}}, later, stillRunning, false, nil},
-		"from before the last request":  {running, []Process{{"gw-1", "older", start}}, later, running, false, nil},
-		"an outdated heartbeat":         {stillRunning, []Process{{"gw-1", "first", later.Add(-1)}}, later, stillRunning, false, nil},
-		"a process that saves nothing":  {running, []Process{{"gw-1", "older", later}}, later, older, true, []string{"gw-1"}},
-		"that process again":            {older, []Process{{"gw-1", "older", later}}, later, older, false, []string{"gw-1"}},
-		"that process is silent":        {older, nil, later, older, false, nil},
-		"after the final request":       {stopped, []Process{{"gw-1", "first", later}}, later, stopped, false, nil},
-		"a missed gateway returns":      {missed, []Process{{"gw-1", "first", later}}, later, stillRunning, true, nil},
-		"a witnessed gateway counts on": {witnessed, []Process{{"gw-1", "first", later}}, later, stillRunning, true, nil},
-		"silent, with time to return":   {running, nil, start.Add(returnWithin), running, false, nil},
-		"silent for longer":             {running, nil, late, missed, true, nil},
-		"missed already":                {missed, nil, late, missed, false, nil},
-		"listed, with an old heartbeat": {running, []Process{{"gw-1", "first", start}}, late, running, false, nil},
+		"a heartbeat":                   {running, []Process{{"gw-1", "first", later}}, later, stillRunning, false},
+		"from before the last request":  {running, []Process{{"gw-1", "unsaved", start}}, later, running, false},
+		"an outdated heartbeat":         {stillRunning, []Process{{"gw-1", "first", later.Add(-1)}}, later, stillRunning, false},
+		"a process that saves nothing":  {running, []Process{{"gw-1", "unsaved", later}}, later, unsaved, true},
+		"that process again":            {unsaved, []Process{{"gw-1", "unsaved", later}}, later, unsaved, false},
+		"that process is silent":        {unsaved, nil, later, unsaved, false},
+		"after the final request":       {stopped, []Process{{"gw-1", "first", later}}, later, stopped, false},
+		"a missed gateway returns":      {missed, []Process{{"gw-1", "first", later}}, later, stillRunning, true},
+		"a witnessed gateway counts on": {witnessed, []Process{{"gw-1", "first", later}}, later, stillRunning, true},
+		"silent, with time to return":   {running, nil, start.Add(returnWithin), running, false},
+		"silent for longer":             {running, nil, late, missed, true},
+		"missed already":                {missed, nil, late, missed, false},
+		"listed, with an old heartbeat": {running, []Process{{"gw-1", "first", start}}, late, running, false},
 	} {
 		b := NewBook()
 		h := &holder{status: tc.before, requested: start}
@@ -100,7 +99,6 @@ func TestBook_Observe(t *testing.T) {
 		b.Observe(tc.beats, tc.now)
 		checkEqual(t, name, h.status, tc.want)
 		checkEqual(t, name+": needs storing", h.changed, tc.changed)
-		checkEqual(t, name+": older gateways", b.older, tc.older)
 	}
 }
 
@@ -117,19 +115,19 @@ func TestBook_ListsWhatAnOlderGatewayIsUnawareOf(t *testing.T) {
 	t.Parallel()
 	before := start.Add(-time.Minute)
 	counted := map[[16]byte]Record{{1}: count(1, 5)}
-	older := status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start.Add(time.Second)}
+	unsaved := status{Running: true, Risk: CauseUnsaved, RiskSince: start, Seen: start.Add(time.Second)}
 	for name, tc := range map[string]struct {
 		gateway status
 		other   holder
 		lost    bool
 	}{
-		"the other left before it started": {older, holder{Seen: before, records: counted}, true},
-		"the other left later":             {older, holder{Seen: older.Seen, records: counted}, false},
-		"the other still runs":             {older, holder{Seen: before, Running: true, records: counted}, false},
-		"the other counted nothing":        {older, holder{Seen: before}, false},
-		"it was seen only once":            {status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start}, holder{Seen: before, records: counted}, false},
-		"it does load counts":              {status{Running: true, Risk: CauseOutage, RiskSince: start, Seen: older.Seen}, holder{Seen: before, records: counted}, false},
-		"it is gone and witnessed":         {status{Witnessed: true, Risk: CauseOlder, RiskSince: start, Seen: older.Seen}, holder{Seen: before, records: counted}, false},
+		"the other left before it started": {unsaved, holder{Seen: before, records: counted}, true},
+		"the other left later":             {unsaved, holder{Seen: unsaved.Seen, records: counted}, false},
+		"the other still runs":             {unsaved, holder{Seen: before, Running: true, records: counted}, false},
+		"the other counted nothing":        {unsaved, holder{Seen: before}, false},
+		"it was seen only once":            {status{Running: true, Risk: CauseUnsaved, RiskSince: start, Seen: start}, holder{Seen: before, records: counted}, false},
+		"it does load counts":              {status{Running: true, Risk: CauseOutage, RiskSince: start, Seen: unsaved.Seen}, holder{Seen: before, records: counted}, false},
+		"it is gone and witnessed":         {status{Witnessed: true, Risk: CauseUnsaved, RiskSince: start, Seen: unsaved.Seen}, holder{Seen: before, records: counted}, false},
 	} {
 		b := NewBook()
 		b.holders = map[string]*holder{"gw-1": {status: tc.gateway}, "gw-2": &tc.other}
@@ -160,9 +158,9 @@ func TestBook_AnEarlyHeartbeatDoesNotHideALostDisk(t *testing.T) {
 		b := NewBook()
 		save(b, "gw-1", start, count(1, 5))
 		b = DecodeBook(b.TakeChanges(true).Encode(), restarted)
-		b.Observe([]Process{{"gw-1", "second", later}}, later)
+		b.Observe([]Process{{"gw-1", "unsaved", later}}, later)
 		b = DecodeBook(b.TakeChanges(true).Encode(), later)
-		b.Apply(&Request{Gateway: "gw-1", Boot: "second", Restored: hasDisk}, later, nil)
+		b.Apply(&Request{Gateway: "gw-1", Boot: "unsaved", Restored: hasDisk}, later, nil)
 		checkEqual(t, "causes", listCauses(b), want)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"andon/order"
 )
 
-// Subject is where gateways send a [Request]. The buses of earlier releases permit it, and have no receiver for it.
+// Subject is where gateways send a [Request].
 const Subject = order.SubjectQuotaTo + ".control"
 
 // The windows whose counts are saved. A shorter one has ended before another gateway could start.
@@ -40,7 +40,7 @@ type Request struct {
 	Restored bool   `json:"restored,omitzero"` // the process has read the counts of its predecessor from disk
 
 	Own      Records   `json:"own,omitempty"`   // each replaces the gateway's saved record of that bucket
-	Heard    []Holder  `json:"heard,omitempty"` // what the gateway has last heard from gateways that are now silent, or save nothing
+	Heard    []Holder  `json:"heard,omitempty"` // what the gateway has last heard from gateways that are now silent
 	Models   []Model   `json:"models,omitempty"`
 	Sessions []Session `json:"sessions,omitempty"`
 
@@ -56,8 +56,7 @@ type Request struct {
 
 // Reply answers a [Request].
 type Reply struct {
-	Epoch string   `json:"epoch"`           // when it changes, the gateway has to send all its counts again
-	Older []string `json:"older,omitempty"` // running gateways that save nothing, so that the others have to hand in their claims
+	Epoch string `json:"epoch"` // when it changes, the gateway has to send all its counts again
 
 	Holders  []Holder  `json:"holders,omitempty"`
 	Merged   []string  `json:"merged,omitempty"` // gateways whose counts are in the holder [Departed]

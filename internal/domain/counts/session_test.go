@@ -3,8 +3,6 @@ package counts
 import (
 	"testing"
 	"time"
-
-	"andon/correction"
 )
 
 func TestBook_PutSession(t *testing.T) {
@@ -96,14 +94,5 @@ func TestBook_TidySessions(t *testing.T) {
 		b.putSession(Session{Last: start.UnixMilli()})
 		b.TidySessions(start.Add(tc.idle), tc.capped)
 		checkEqual(t, name, !b.IsEmpty(), tc.kept)
-	}
-}
-
-func TestCapsSessions(t *testing.T) {
-	t.Parallel()
-	for clamp, want := range map[string]bool{"session_steps": true, "session_spend": true, "max_tokens": false} {
-		var c correction.Correction
-		c.Params.Clamp = map[string]float64{clamp: 5}
-		checkEqual(t, clamp, CapsSessions(&c), want)
 	}
 }

@@ -2,7 +2,6 @@ package effect
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"andon/correction"
@@ -67,33 +66,11 @@ func TestResolve_AStaleGatewayAvoidsEveryAccount(t *testing.T) {
 	}
 }
 
-// Gateways of release 0.6 know no accounts, so the stop itself has to name both entries.
-func TestWidenStop_NamesEveryAccountForOlderGateways(t *testing.T) {
+func TestWidenStop_NamesEveryAccount(t *testing.T) {
 	t.Parallel()
 	models := accountModels()
 	widened := models.WidenStop(parsed(t, "c-1", stop+`{"models":["big-two"]}`))
 	if got := slices.Sorted(slices.Values(widened.Scope.Models)); !slices.Equal(got, []string{"big", "big-two", "helpdesk"}) {
 		t.Errorf("the stop names %v", got)
-	}
-	if needs := models.ListFailoverNeeds(widened); needs != nil {
-		t.Errorf("the stop needs %v", needs)
-	}
-}
-
-func TestFindGap_OlderGatewayIgnoresAFailoverBetweenAccounts(t *testing.T) {
-	t.Parallel()
-	failover := parsed(t, "c-1", formatFailover("big", "big-two"))
-	failover.Needs = accountModels().ListFailoverNeeds(failover)
-	older := slices.DeleteFunc(correction.KnownNeeds(), func(name string) bool { return name == correction.NeedsAccountFailover })
-	gateway := Gateway{Name: "gw-1", UnknownFailovers: ListUnknownFailovers(older)}
-	if gap := gateway.FindGap(failover); !gap.LetsThrough || !strings.Contains(gap.Text, "between accounts") {
-		t.Errorf("the gap of an older gateway is %+v", gap)
-	}
-	if standIn, _ := correction.StandIn(failover, older); standIn.Scope.When != "false" {
-		t.Errorf("an older gateway would refuse the requests with %+v", standIn.Scope)
-	}
-	gateway.UnknownFailovers = ListUnknownFailovers(correction.KnownNeeds())
-	if gap := gateway.FindGap(failover); gap.Missing != nil {
-		t.Errorf("a current gateway has the gap %+v", gap)
 	}
 }

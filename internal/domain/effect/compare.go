@@ -70,7 +70,7 @@ func normalForm(models Catalog, c correction.Correction) correction.Correction {
 	if f := c.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.In = slices.Sorted(slices.Values(f.In))
-		if c.Params.Ready != nil { // The order of the sets decides that of their patterns.
+		if c.Params.Ready != nil { // A filter of release 0.7 has the patterns of its sets, in their order.
 			c.Params.Filter.Regexps = slices.Sorted(slices.Values(f.Regexps))
 		}
 	}

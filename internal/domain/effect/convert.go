@@ -1,16 +1,7 @@
 package effect
 
-import (
-	"slices"
-
-	"andon/correction"
-	"andon/internal/lib/slicesx"
-	"andon/order"
-)
-
 // Anthropic's API, Bedrock's InvokeModel and Vertex AI's rawPredict carry the same messages for Claude, and a gateway
-// converts between them when a request moves to a fallback. It converts between no other APIs. Gateways that do so
-// have the feature correction.NeedsSellerFailover.
+// converts between them when a request moves to a fallback. It converts between no other APIs.
 
 const (
 	anthropicAPI    = "anthropic"
@@ -46,28 +37,4 @@ func (r *Route) findAPIAt(next *Model) (api string, ok bool) {
 		return anthropicAPI, true
 	}
 	return r.API, true
-}
-
-// findUnconverted returns a clause about the requests that an older gateway refuses, because a correction's fallback is
-// at another seller. It returns "" if there are none.
-func (g *Gateway) findUnconverted(c *correction.Correction) string {
-	lacksFeature := func(kind FailoverKind) bool { return kind.Feature == correction.NeedsSellerFailover }
-	if !slices.ContainsFunc(g.UnknownFailovers, lacksFeature) || c.Kind == correction.Stop && c.Level() == 0 {
-		return ""
-	}
-	describe := func(m *order.ModelNames) *Model {
-		return &Model{Name: m.Name, Fallback: m.Fallback, API: m.Wire, Format: m.Format, External: m.NoUpstream}
-	}
-	for i := range g.Models {
-		model := describe(&g.Models[i])
-		name := model.findFallbackOf(c)
-		if name == "" || !IncludesModel(c, &g.Models[i]) {
-			continue
-		}
-		fallback := slicesx.FindPointer(g.Models, func(m *order.ModelNames) bool { return m.Name == name })
-		if fallback != nil && model.ConvertsFor(describe(fallback)) {
-			return "refuses the affected requests for " + model.Name + " until you upgrade it, because its older version of Andon cannot convert them for " + name
-		}
-	}
-	return ""
 }

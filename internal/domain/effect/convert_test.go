@@ -1,11 +1,7 @@
 package effect
 
 import (
-	"slices"
 	"testing"
-
-	"andon/correction"
-	"andon/order"
 )
 
 func TestRoute_ConvertsOnlyClaudesMessages(t *testing.T) {
@@ -39,30 +35,6 @@ func TestRoute_ConvertsOnlyClaudesMessages(t *testing.T) {
 		route := NewRoute(*models[test.from], test.limits)
 		if got := route.FailOver(models, test.to); got != test.want {
 			t.Errorf("from %s to %s with %+v: got %v", test.from, test.to, test.limits, got)
-		}
-	}
-}
-
-func TestFindGap_OlderGatewayCannotConvert(t *testing.T) {
-	t.Parallel()
-	reported := []order.ModelNames{{Name: "big", Wire: "anthropic"}, {Name: "small", Wire: "anthropic"}, {Name: "aws", Wire: "bedrock", Format: "anthropic"}}
-	models := NewCatalog([]Entry{{Name: "big", API: "anthropic"}, {Name: "small", API: "anthropic"}, {Name: "aws", API: "bedrock", Format: "anthropic"}})
-	older := slices.DeleteFunc(correction.KnownNeeds(), func(name string) bool { return name == correction.NeedsSellerFailover })
-	for body, want := range map[string]Gap{
-		formatFailover("big", "aws"):                   {Cause: CauseOlderGateway, LetsThrough: true},
-		formatFailover("big", "small"):                 {},
-		stop + `{"models":["big"]},"fallback":"aws"`:   {Cause: CauseOlderGateway, Stricter: true},
-		stop + `{"models":["big"]},"fallback":"small"`: {},
-	} {
-		c := parsed(t, "c-1", body)
-		c.Needs = models.ListFailoverNeeds(c)
-		gateway := Gateway{Name: "gw-1", Models: reported, UnknownFailovers: ListUnknownFailovers(older)}
-		if got := gateway.FindGap(c); got.Cause != want.Cause || got.LetsThrough != want.LetsThrough || got.Stricter != want.Stricter {
-			t.Errorf("%s has the gap %+v, want %+v", body, got, want)
-		}
-		gateway.UnknownFailovers = ListUnknownFailovers(correction.KnownNeeds())
-		if got := gateway.FindGap(c); got.Missing != nil {
-			t.Errorf("%s has the gap %+v at a current gateway", body, got)
 		}
 	}
 }

@@ -17,18 +17,16 @@ func newEntryFailover(id, fallback string, callers correction.Scope) *correction
 	return &correction.Correction{ID: id, Kind: correction.Stop, Params: correction.FailoverParams(), Scope: callers, Fallback: fallback}
 }
 
-func TestOnlyNamed_SubstituteAgreesAndStoredFailoverStaysWide(t *testing.T) {
+func TestOnlyNamed_StoredFailoverStaysWide(t *testing.T) {
 	t.Parallel()
 	named := newEntryFailover("c-1", "small", correction.Scope{})
 	stored := *named
 	stored.Scope.OnlyNamed = false
-	named.Needs = correction.NeedsOf(named)
-	substitute, _ := correction.StandIn(named, nil)
 	unknown := &Model{Name: "big", Base: "big", Derivative: "unlisted", Version: "unlisted"}
 	for _, m := range append(newRegionalCatalog().Sorted(), unknown) {
 		var q correction.Request
 		m.Describe(&q)
-		for c, want := range map[*correction.Correction]bool{named: m.Name == "big", substitute: m.Name == "big", &stored: m.Base == "big"} {
+		for c, want := range map[*correction.Correction]bool{named: m.Name == "big", &stored: m.Base == "big"} {
 			matcher, err := NewMatcher(c, nil)
 			if err != nil {
 				t.Fatal(err)

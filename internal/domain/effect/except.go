@@ -172,13 +172,3 @@ func onlyDimension(s *correction.Scope) correction.Dimension {
 	}
 	return 0
 }
-
-// UsesList reports whether a change of a named list can change which requests a correction applies to.
-func UsesList(c *correction.Correction, name string) bool {
-	for _, except := range c.Except.Alternatives() {
-		if slices.Contains(except.Lists, name) {
-			return true
-		}
-	}
-	return slices.Contains(c.Scope.Lists, name)
-}

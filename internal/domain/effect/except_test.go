@@ -108,14 +108,3 @@ func TestAddExcept(t *testing.T) {
 		checkEqual(t, tc.name+", added", added, tc.want != tc.old)
 	}
 }
-
-func TestUsesList(t *testing.T) {
-	t.Parallel()
-	checkPredicate(t, func(c *correction.Correction) bool { return UsesList(c, "a") },
-		[]string{
-			block + `{"lists":["a"]}`,
-			block + onAll + except + `{"lists":["a"]}`,
-			block + onAll + except + `{"orgs":["acme"],"or":[{"lists":["a"]}]}`,
-		},
-		[]string{block + `{"lists":["b"]}`, block + onAll + except + `{"lists":["b"]}`})
-}

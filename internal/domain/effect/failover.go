@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"andon/correction"
-	"andon/order"
 )
 
 // A fallback that an operator chose for a correction replaces the model, and only the model's filters follow the
@@ -128,7 +127,6 @@ type Dropped struct {
 }
 
 // ListDropped returns the active restrictions that no longer apply to requests which a correction sends to fallbacks.
-// For a failover, that holds only at gateways without correction.NeedsFailover.
 func (s *Snapshot) ListDropped(refusing *correction.Correction) (all []Dropped) {
 	restrictions := s.compileStaying(s.Models.AffectedBy(refusing).onAnyModel())
 	if restrictions == nil {
@@ -199,42 +197,4 @@ func (s *Snapshot) compileStaying(callers *Population) *correction.Policy {
 	}
 	policy, _ := correction.Compile(rules) // If a correction is invalid, gateways do not enforce it either.
 	return policy
-}
-
-// mayFailOver reports whether a gateway can send the requests for one of its models to a fallback by itself. Gateways
-// say only whether any model has on_failing or on_withdrawn.
-func (g *Gateway) mayFailOver(m *order.ModelNames) bool {
-	return m.Fallback != "" && (g.FailsOver || OnStale(m.OnStale) == StaleFallBack)
-}
-
-// dropsInFailovers reports whether the gateway is of a release that drops restrictions in a failover, and has one.
-func (g *Gateway) dropsInFailovers() bool {
-	return g.DropsRestrictions && g.claims(order.CanReroute) && slices.ContainsFunc(g.Models, func(m order.ModelNames) bool { return g.mayFailOver(&m) })
-}
-
-// findFailoverGap returns the gap of an older gateway on which a failover takes requests out of a correction's scope.
-func (g *Gateway) findFailoverGap(c *correction.Correction) Gap {
-	if !StaysWithModel(c) || !g.dropsInFailovers() {
-		return Gap{}
-	}
-	for _, m := range g.Models {
-		if !g.mayFailOver(&m) || !IncludesModel(c, &m) || g.coversFallback(c, m.Fallback) {
-			continue
-		}
-		return g.newGap(CauseOlderGateway, ListNeeds(c), "runs an older version of Andon that drops the correction when requests for "+
-			m.Name+" fail over to "+m.Fallback+", so upgrade it or add "+m.Fallback+" to the scope")
-	}
-	return Gap{}
-}
-
-// coversFallback reports whether a correction itself certainly applies to a fallback too.
-func (g *Gateway) coversFallback(c *correction.Correction, fallback string) bool {
-	models := splitByModel(c)
-	if models.mixed || models.modelExcept != nil || len(c.Scope.Versions) > 0 || models.models.When != "" {
-		return false
-	}
-	return slices.ContainsFunc(g.Models, func(m order.ModelNames) bool {
-		m.Others = false
-		return (m.Name == fallback || slices.Contains(m.Aliases, fallback)) && IncludesModel(c, &m)
-	})
 }

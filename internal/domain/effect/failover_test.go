@@ -80,35 +80,6 @@ func TestListDropped(t *testing.T) {
 	}
 }
 
-func TestFindGap_OlderGatewayDropsRestrictionsInAFailover(t *testing.T) {
-	t.Parallel()
-	models := []order.ModelNames{{Name: "big", Fallback: "small"}, {Name: "small"}}
-	older := Gateway{Name: "gw-1", Models: models, DropsRestrictions: true, FailsOver: true}
-	stale := Gateway{Name: "gw-1", Models: []order.ModelNames{{Name: "big", Fallback: "small", OnStale: "fallback"}}, DropsRestrictions: true}
-	for i, c := range []struct {
-		gateway Gateway
-		body    string
-		hasGap  bool
-	}{
-		{older, clampOn + onBig, true},
-		{older, limitOn + onBig, true},
-		{stale, limitOn + onBig, true},
-		{older, limitOn + `{"versions":["big-2"]}`, true},
-		{older, limitOn + `{"all":true}`, false},
-		{older, limitOn + `{"models":["big","small"]}`, false},
-		{older, limitOn + `{"models":["small"]}`, false},
-		{older, filterOn + onBig, false},
-		{older, stop + onBig, false},
-		{Gateway{Models: models, DropsRestrictions: true}, clampOn + onBig, false},
-		{Gateway{Models: models, FailsOver: true}, clampOn + onBig, false},
-	} {
-		gap := c.gateway.FindGap(parsed(t, "c-1", c.body))
-		if (gap.Cause == CauseOlderGateway) != c.hasGap || gap.LetsThrough != c.hasGap {
-			t.Errorf("case %d: %+v", i, gap)
-		}
-	}
-}
-
 // A gateway may have a stop that the control plane lacks, for example from an emergency order.
 func TestResolve_ARecoveryCheckPassesOnlyFailovers(t *testing.T) {
 	t.Parallel()

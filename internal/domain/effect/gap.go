@@ -10,7 +10,7 @@ import (
 )
 
 // Gateway is what decides how much of a correction a gateway can enforce. The zero value of every field but Name
-// describes an older gateway, which has a proxy with all capabilities.
+// describes a gateway that has a proxy with all capabilities.
 type Gateway struct {
 	Name      string
 	Observes  bool
@@ -22,19 +22,6 @@ type Gateway struct {
 
 	// Escaped has the IDs of corrections that applied to one of the gateway's models until a restart changed its models.
 	Escaped []string
-
-	// IgnoresSessions is set for release 4d5ee7b, which takes each conversation for a session of its own.
-	IgnoresSessions bool
-
-	// LacksRules is set for releases that match dangerous tool calls only by patterns.
-	LacksRules bool
-
-	// UnknownFailovers has the kinds of failovers that its release ignores.
-	UnknownFailovers UnknownFailovers
-
-	// DropsRestrictions is set for releases in which a failover drops the restrictions of the requested model.
-	DropsRestrictions bool
-	FailsOver         bool // Whether one of its models has on_failing or on_withdrawn.
 }
 
 // Disprove returns the capability that a conformance check of this level removes, or "" if it removes none.
@@ -55,7 +42,6 @@ type GapCause string
 const (
 	CauseObserving    GapCause = "observing"     // The gateway or its Envoy only observes.
 	CauseEndpoint     GapCause = "endpoint"      // An endpoint lacks a capability, or has failed a conformance check.
-	CauseOlderGateway GapCause = "older_gateway" // The gateway runs a release that lacks a feature.
 	CauseRenamedModel GapCause = "renamed_model" // A restart has taken a model out of the correction's scope.
 )
 
@@ -92,9 +78,6 @@ func (g *Gateway) addRefusals(gap Gap, c *correction.Correction) Gap {
 		return gap
 	}
 	gap.Cause = CauseEndpoint
-	if !g.refusesInstead() {
-		gap.Cause = CauseOlderGateway
-	}
 	gap.Text = gap.Refusal
 	gap.Why = "the gateway " + clause
 	return gap
@@ -114,9 +97,9 @@ func (g *Gateway) Limited() bool {
 	return g.Observes || g.Disproved != "" || len(g.Escaped) > 0 || order.Limited(g.Endpoints)
 }
 
-// MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
+// MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup.
 func (g *Gateway) MayHaveGaps() bool {
-	return g.Limited() || g.IgnoresSessions || len(g.UnknownFailovers) > 0 || g.LacksRules || g.refusesInstead() || g.dropsInFailovers()
+	return g.Limited() || g.refusesInstead()
 }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
@@ -140,26 +123,13 @@ func (g *Gateway) hasLost(c order.Capability) bool {
 // FindGap returns how the gateway departs from a correction. A gateway that serves no model in the scope has
 // no gap, unless it observes or answers hooks, because it then lets requests pass for models that it does not know.
 func (g *Gateway) FindGap(c *correction.Correction) Gap {
-	if gap := g.findUnknownFailoverGap(c); gap.Missing != nil {
-		return gap
-	}
 	if !g.Observes && slices.Contains(g.Escaped, c.ID) {
 		return g.newGap(CauseRenamedModel, ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
 	}
 	if !g.MayHaveGaps() {
 		return Gap{}
 	}
-	return g.addMissingRules(g.addHookGaps(g.findRequestGap(c), c), c)
-}
-
-// addMissingRules adds the tool calls that only built-in rules find, if the gateway has only their patterns.
-func (g *Gateway) addMissingRules(gap Gap, c *correction.Correction) Gap {
-	if !g.LacksRules || c.Params.Ready == nil || g.Observes || !g.Serves(c) {
-		return gap
-	}
-	const clause = "runs an older version of Andon that has only patterns instead of the built-in rules, " +
-		"so until you upgrade it, it misses some dangerous tool calls and matches some harmless ones"
-	return joinGaps(gap, g.newGap(CauseOlderGateway, []order.Capability{order.CanInspect}, clause), clause)
+	return g.addHookGaps(g.findRequestGap(c), c)
 }
 
 // findRequestGap is FindGap without what hooks leave out.
@@ -172,13 +142,6 @@ func (g *Gateway) findRequestGap(c *correction.Correction) Gap {
 		lead = "refuses new requests"
 	}
 	gap := g.findMissing(ListNeeds(c), lead)
-	if gap.Missing == nil && g.IgnoresSessions && c.CapsSessions() {
-		return g.newGap(CauseOlderGateway, []order.Capability{order.CanInspect},
-			"runs an older version of Andon that ignores session IDs, so until you upgrade it, the cap counts only requests that continue one conversation")
-	}
-	if gap.Missing == nil && g.HasProxy() {
-		gap = g.findFailoverGap(c)
-	}
 	return g.addMissingHook(g.addRefusals(gap, c))
 }
 

@@ -64,7 +64,6 @@ func TestFindGap(t *testing.T) {
 		"no hook, other model":     {Gateway{Endpoints: []order.Endpoint{withoutHook}, Models: big[1:]}, stop, "[]"},
 		"no hook, observes":        {Gateway{Endpoints: []order.Endpoint{withoutHook}, Observes: true}, gentle, "[refuse]"},
 		"precheck, instruction":    {Gateway{Endpoints: []order.Endpoint{proxy, precheck}}, instruct, "[]"},
-		"older gateway":            {Gateway{}, stop, "[]"},
 		"guardrail, hard stop":     {guarded, stop, "[end_streams]"},
 		"guardrail, L1 stop":       {guarded, gentle, "[]"},
 		"guardrail, clamp":         {guarded, clamp, "[inspect]"},
@@ -82,9 +81,6 @@ func TestFindGap(t *testing.T) {
 		"other seller":             {Gateway{Endpoints: guarded.Endpoints, Models: []order.ModelNames{{Name: "big-aws", SameAs: "big"}}}, stop, "[end_streams]"},
 		"observes, other model":    {Gateway{Observes: true, Models: []order.ModelNames{{Name: "small"}}}, gentle, "[refuse]"},
 		"session cap":              {Gateway{}, steps, "[]"},
-		"no sessions, cap":         {Gateway{IgnoresSessions: true}, steps, "[inspect]"},
-		"no sessions, clamp":       {Gateway{IgnoresSessions: true}, clamp, "[]"},
-		"no sessions, other model": {Gateway{IgnoresSessions: true, Models: []order.ModelNames{{Name: "small"}}}, steps, "[]"},
 		"check at level 0":         {Gateway{Disproved: Disprove(0)}, perCall, "[refuse]"},
 		"check at level 1":         {Gateway{Disproved: Disprove(1)}, stop, "[end_streams]"},
 		"check at level 2":         {Gateway{Disproved: Disprove(2)}, stop, "[]"},
@@ -115,7 +111,6 @@ func TestFindGap_Causes(t *testing.T) {
 		{Gateway{Endpoints: []order.Endpoint{{Type: order.EndpointExtProc}}}, CauseObserving},
 		{Gateway{Endpoints: []order.Endpoint{{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse}}}}, CauseEndpoint},
 		{Gateway{Disproved: order.CanRefuse}, CauseEndpoint},
-		{Gateway{IgnoresSessions: true}, CauseOlderGateway},
 		{Gateway{Escaped: []string{"c-1"}}, CauseRenamedModel},
 	} {
 		if gap := c.gateway.FindGap(limit); gap.Cause != c.want || !gap.LetsThrough || gap.Stricter {

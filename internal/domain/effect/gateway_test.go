@@ -25,7 +25,6 @@ var observingEnvoy = order.Endpoint{Type: order.EndpointExtProc}
 
 func TestGateway_Limits(t *testing.T) {
 	t.Parallel()
-	failing := []order.ModelNames{{Name: "big", Fallback: "small"}}
 	for _, tc := range []struct {
 		name                        string
 		gateway                     Gateway
@@ -37,8 +36,6 @@ func TestGateway_Limits(t *testing.T) {
 		{"a renamed model", Gateway{Escaped: []string{"c-1"}}, true, true, true},
 		{"an observing Envoy", newGateway(observingEnvoy), true, true, false},
 		{"no rewrites", newGateway(newEndpoint(order.EndpointExtProc, order.CanRewrite)), false, true, true},
-		{"an older gateway without a failover", Gateway{DropsRestrictions: true, Models: failing}, false, false, true},
-		{"an older gateway without a fallback", Gateway{DropsRestrictions: true, FailsOver: true, Models: []order.ModelNames{{Name: "big"}}}, false, false, true},
 	} {
 		g := &tc.gateway
 		checkEqual(t, tc.name, []bool{g.Limited(), g.MayHaveGaps(), g.CanRefuse()}, []bool{tc.limited, tc.hasGaps, tc.canRefuse})
@@ -132,7 +129,7 @@ func TestFindGap_Wording(t *testing.T) {
 		{"cuts are disproved, but not needed", Gateway{Name: "gw-1", Disproved: order.CanEndStreams}, limitOn + onBig},
 		{"cuts are disproved, but not claimed", Gateway{Name: "gw-1", Disproved: order.CanEndStreams, Endpoints: []order.Endpoint{noStreams}}, stop + onBig},
 		{"only the hook is missing", newGateway(newEndpoint(order.EndpointGuardrail, order.CanRewrite, order.CanCheckEveryCall)), stop + onBig},
-		{"a session cap without inspection", Gateway{Name: "gw-1", IgnoresSessions: true, Endpoints: []order.Endpoint{blind}}, sessionCap},
+		{"a session cap without inspection", Gateway{Name: "gw-1", Endpoints: []order.Endpoint{blind}}, sessionCap},
 		{"an unknown tier is refused", newGateway(blind), instructOn + `{"tiers":["free"],"unknown":"include"}`},
 		{"an allowlist refuses unseen tiers", newGateway(blind), allow + freeTier + toSmall},
 		{"a tier is seen, but not rewritten", newGateway(noRewrite), instructOn + freeTier},
@@ -150,19 +147,4 @@ func TestFindGap_Wording(t *testing.T) {
 		gap.Why = "" // It repeats the text.
 		golden.Record(t, tc.name, formatJSON(t, gap))
 	}
-}
-
-func TestFindGap_WhetherTheScopeCoversTheFailover(t *testing.T) {
-	t.Parallel()
-	gateway := Gateway{DropsRestrictions: true, FailsOver: true, Models: []order.ModelNames{
-		{Name: "big", Fallback: "mini"},
-		{Name: "small", Aliases: []string{"mini"}},
-	}}
-	checkPredicate(t, func(c *correction.Correction) bool { return gateway.FindGap(c).LetsThrough },
-		[]string{
-			limitOn + onAll + except + onSmall,
-			limitOn + `{"when":"model == 'big'"}`,
-			limitOn + `{"when":"model == 'big' && stream"}`,
-		},
-		[]string{limitOn + onAll, limitOn + onSmall, limitOn + `{"models":["claude"]}`, pinOldOn + onBig, limitOn + onBig + inShadow})
 }

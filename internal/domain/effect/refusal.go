@@ -6,7 +6,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -49,9 +48,6 @@ func (g *Gateway) findRefusals(c *correction.Correction) (missing []order.Capabi
 	}
 	if places != nil {
 		clause = "refuses the affected requests " + strings.Join(places, ", and ")
-	}
-	if unconverted := g.findUnconverted(c); unconverted != "" {
-		return slicesx.AppendUnique(missing, order.CanReroute), words.Join(", and ", clause, unconverted)
 	}
 	return missing, clause
 }

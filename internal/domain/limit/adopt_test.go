@@ -223,21 +223,3 @@ func TestFinish_GivesBackPlaces(t *testing.T) {
 	w.pass(Silent+time.Second, nil)
 	w.want("admitted afterwards", w.burst(w.hosts[1].l, 1, spec), 1)
 }
-
-func TestAdopt_PeersSaveForARunningOlderGateway(t *testing.T) {
-	forBothFleets(t, func(w *bookedNetwork) {
-		older := w.hosts[2]
-		w.book.Observe([]counts.Process{{Name: older.self.Name, Boot: older.self.Boot, Seen: time.Unix(0, w.now)}}, time.Unix(0, w.now))
-		for range 2 {
-			w.burst(older.l, 30, hourly)
-			w.pass(2*time.Second, nil)
-			for _, h := range w.hosts {
-				if h != older {
-					_, heard := h.ListPeers(w.now, w.ask(h, counts.Request{}).Older...)
-					w.ask(h, counts.Request{Heard: heard})
-				}
-			}
-		}
-		w.want("admitted", w.burst(w.replaceAll("pod-").l, 100, hourly), 40)
-	})
-}

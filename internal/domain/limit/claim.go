@@ -103,11 +103,7 @@ func (f *Fleet) hear(p *peer, c *Count, now int64) {
 		until = now + int64(c.Window) + int64(c.Window)/(steps-1) + 1
 	}
 	i := slices.IndexFunc(b.others, func(o claim) bool { return o.of != nil && o.of.name == p.name })
-	reserved := c.Reserved
-	if i >= 0 && !readsReserved(p.boot) { // It tells that in a later message.
-		reserved = b.others[i].reserved
-	}
-	heard := claim{of: p, n: c.N, window: c.Window, until: until, reserved: min(max(reserved, 0), c.N)}
+	heard := claim{of: p, n: c.N, window: c.Window, until: until, reserved: min(max(c.Reserved, 0), c.N)}
 	switch {
 	case i < 0 && c.N > 0:
 		b.others = append(b.others, heard)
@@ -193,3 +189,7 @@ func (f *Fleet) forgetOne() bool {
 	}
 	return false
 }
+
+// findUnusedLocked returns the part of this gateway's claim that might not be used: the reservations of running
+// requests, and the quota that no request has taken.
+func (b *bucket) findUnusedLocked() int64 { return max(0, min(b.reserved, b.sum)+b.rest) }

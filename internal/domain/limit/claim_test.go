@@ -118,35 +118,6 @@ func TestFleet_ReturnsOnlyAGatewaysOwnWindowedCounts(t *testing.T) {
 	checkEqual(t, "claims without the lost gateway's places", b.othersLocked(testStart), 1+4+5)
 }
 
-func TestFleet_TellsOlderGatewaysItsReservations(t *testing.T) {
-	t.Parallel()
-	claims := []Count{{Hash: testHash, N: 30, Window: testWindow, Reserved: 10}}
-	f, _ := newFleet(0, "gw-1", "gw-2")
-	checkEqual(t, "among current gateways", f.tellOlderGateways(claims), nil)
-	f.peers["gw-2"].boot = "b" + aggregates + usersApart
-	checkEqual(t, "without claims", f.tellOlderGateways(nil), nil)
-	word := f.tellOlderGateways(claims)[0]
-	checkEqual(t, "receiver", word.To, Everybody)
-	checkEqual(t, "counts", word.Counts, []Count{{Hash: testHash, N: 10, Window: testWindow}})
-}
-
-func TestFleet_HearsTheReservationsOfOlderGateways(t *testing.T) {
-	t.Parallel()
-	f, b := newFleet(0, "gw-1", "gw-2")
-	for _, p := range f.peers {
-		p.boot = "b" + aggregates + usersApart
-	}
-	b.others = []claim{{of: f.peers["gw-1"], n: 20, reserved: 5}, {n: 20}}
-	f.hearReserved("unknown", []Count{{Hash: testHash, N: 9}})
-	f.hearReserved("gw-2", []Count{{Hash: testHash, N: 9}})
-	f.hearReserved("gw-1", []Count{{Hash: Hash{1}, N: 9}, {Hash: testHash, N: -1}})
-	checkEqual(t, "after invalid messages", b.reservedLocked(), 5)
-	f.hear(f.peers["gw-1"], &Count{Hash: testHash, N: 21, Window: testWindow}, testStart)
-	checkEqual(t, "after a new claim", b.reservedLocked(), 5)
-	f.hearReserved("gw-1", []Count{{Hash: testHash}})
-	checkEqual(t, "after the requests have ended", b.reservedLocked(), 0)
-}
-
 func TestOpen_TakesItsPartOncePerRound(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

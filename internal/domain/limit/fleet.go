@@ -2,7 +2,6 @@ package limit
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -33,15 +32,8 @@ type Count struct {
 	Reserved int64
 }
 
-// usersApart is a suffix of Boot. It marks gateways that count users separately for each
-// organization. Gateways of release 4d5ee7b do not have it, and ignore it.
-const usersApart = "+u"
-
-// aggregates comes before usersApart in Boot. It marks gateways that can use an aggregator, and that
-// expect no messages from an idle gateway.
-const aggregates = "+a"
-
-func isOlder(boot string) bool { return !strings.HasSuffix(boot, aggregates+usersApart) }
+// bootSuffix ends every Word.Boot. A gateway of release 0.7 counts in other ways for a peer that lacks it.
+const bootSuffix = "+r+a+u"
 
 type peer struct {
 	name, boot string
@@ -132,7 +124,7 @@ type Fleet struct {
 // one other gateway.
 func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 	const began = int64(time.Second)
-	f := &Fleet{l: l, name: name, boot: boot + tellsReserved + aggregates + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
+	f := &Fleet{l: l, name: name, boot: boot + bootSuffix, peers: map[string]*peer{}, expected: map[string]bool{},
 		last: now, lived: began, started: began, woken: began, since: began}
 	l.alive.Store(now)
 	f.open()
@@ -145,10 +137,8 @@ func (f *Fleet) Hello() Word { return Word{Gateway: f.name, Boot: f.boot, Parts:
 // open starts a round: every bucket can take its part once.
 func (f *Fleet) open() {
 	t := &turn{round: f.round, n: 1, open: true}
-	mixed := false
 	for _, p := range f.peers {
 		if p.live {
-			mixed = mixed || !strings.HasSuffix(p.boot, usersApart)
 			t.n++
 			if p.name < f.name {
 				t.rank++
@@ -158,7 +148,6 @@ func (f *Fleet) open() {
 	if t.n == 1 && f.lived-f.started < int64(alone) {
 		t.n = 2
 	}
-	f.l.mixed.Store(mixed)
 	f.serial++
 	t.serial = f.serial
 	f.l.turn.Store(t)
@@ -336,7 +325,7 @@ func (f *Fleet) close(now int64) []Word {
 	}
 	f.before, f.said = f.said, f.words(counts, "", all)
 	f.spoken = f.round
-	return append(slices.Clip(f.said), f.tellOlderGateways(counts)...)
+	return f.said
 }
 
 // tellLocked appends what has to be announced about a bucket.
@@ -393,8 +382,6 @@ func (f *Fleet) Take(w Word, now int64) (words []Word) {
 	}
 	if w.To != "" {
 		switch {
-		case w.To == Everybody:
-			f.hearReserved(name, w.Counts)
 		case w.To != f.name:
 		case w.Ask:
 			return append(words, f.answer(w.Round)...)

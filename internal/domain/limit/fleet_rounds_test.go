@@ -106,11 +106,10 @@ func TestFleet_CountsWhoTakesPart(t *testing.T) {
 	t.Parallel()
 	f, _ := newFleet(0, "gw-1", "gw-2", "gw-3", "gw-9")
 	f.peers["gw-1"].live = false
-	f.peers["gw-2"].boot = "of the first release"
 	for range 20 { // The peers come in random order.
 		f.open()
-		if turn := f.l.turn.Load(); turn.n != 4 || turn.rank != 2 || !f.l.Mixed() {
-			t.Fatalf("got %+v, mixed %t", turn, f.l.Mixed())
+		if turn := f.l.turn.Load(); turn.n != 4 || turn.rank != 2 {
+			t.Fatalf("got %+v", turn)
 		}
 	}
 	f.expected = map[string]bool{"gw-0": true, "gw-2": true}
@@ -197,7 +196,6 @@ func TestFleet_IsIdle(t *testing.T) {
 		"a gateway has joined":   {func(f *Fleet, _ *peer) { f.retell = true }, false},
 		"a gateway is silent":    {func(_ *Fleet, p *peer) { p.live = false }, false},
 		"a gateway is late":      {func(_ *Fleet, p *peer) { p.late = true }, false},
-		"a gateway is older":     {func(_ *Fleet, p *peer) { p.boot = usersApart }, false},
 		"a gateway is forgotten": {func(_ *Fleet, p *peer) { p.live, p.heard = false, 0 }, true},
 	} {
 		f, _ := newFleet(0, "gw-1")

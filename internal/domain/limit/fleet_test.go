@@ -462,18 +462,3 @@ func BenchmarkTake(b *testing.B) {
 		})
 	}
 }
-
-// A gateway of release 4d5ee7b counts users of all organizations together.
-func TestAnOlderGatewayIsNoticed(t *testing.T) {
-	for boot, want := range map[string]bool{"r-1": true, "r-1" + usersApart: false} {
-		l := New()
-		f := NewFleet(l, "gw-1", "r-0", 0)
-		f.Take(Word{Gateway: "gw-2", Boot: boot, Parts: 1}, int64(time.Second))
-		for at := time.Second; at < 3*time.Second; at += Pace {
-			f.Tick(int64(at), false)
-		}
-		if l.Mixed() != want {
-			t.Errorf("beside a gateway with boot %q: %v", boot, l.Mixed())
-		}
-	}
-}

@@ -121,7 +121,6 @@ type Limiter struct {
 	waiting  chan struct{}             // receives a value when a call waits for the next round
 	changed  atomic.Bool               // since the last call of Changed
 	unsaved  atomic.Bool               // since the last call of TakeUnsaved
-	mixed    atomic.Bool               // see Mixed
 	lacking  atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
 
 	heardChanged atomic.Bool // since the last call of HeardChanged
@@ -140,10 +139,6 @@ func (l *Limiter) change() {
 		l.unsaved.Store(true)
 	}
 }
-
-// Mixed reports whether a gateway of release 4d5ee7b takes part. It counts a user name as one
-// user across all organizations: so the others have to count in that way in addition.
-func (l *Limiter) Mixed() bool { return l.mixed.Load() }
 
 // Now returns the limiter's time at monotonic time mono. It includes the time of earlier
 // processes.

@@ -28,7 +28,6 @@ type member struct {
 func joinAggregator(n *Node, now int64) *member {
 	m, at := &member{Node: n, seq: uint64(n.fleets) << 40}, n.l.Now(now)
 	m.setSource(fromAggregator)
-	n.l.mixed.Store(false)
 	n.l.eachBucket(func(b *bucket) {
 		b.listed, b.quota = false, quota{}
 		for i := range b.others {
@@ -50,17 +49,6 @@ func joinAggregator(n *Node, now int64) *member {
 		}
 	})
 	return m
-}
-
-// leave prepares the buckets for a new Fleet. The known claims stay until the others have sent theirs.
-func (m *member) leave(now int64) {
-	m.l.lacking.Store(true)
-	m.l.eachBucket(func(b *bucket) {
-		b.rest, b.told, b.round, b.said, b.listed = 0, 0, 0, 0, false
-		for i := range b.others {
-			b.others[i].until = min(b.others[i].until, m.l.Now(now)+int64(Silent))
-		}
-	})
 }
 
 // eachBucket calls visit for every bucket, with the bucket's lock held.

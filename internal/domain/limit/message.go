@@ -3,6 +3,7 @@ package limit
 import (
 	"encoding/json/v2"
 	"errors"
+	"math"
 	"slices"
 )
 
@@ -39,7 +40,7 @@ type Process struct {
 	Boot string `json:"boot"`
 }
 
-// Message is what Nodes exchange besides a [Word]. Gateways of earlier releases never receive one.
+// Message is what Nodes exchange besides a [Word].
 type Message struct {
 	Kind    string  `json:"kind"`
 	From    Process `json:"from"`
@@ -105,4 +106,9 @@ func cut[T any](list *[]T, n int) []T {
 		*list = nil
 	}
 	return front
+}
+
+func (w *Word) sound() bool {
+	return w.Gateway != "" && len(w.Gateway) <= 64 && len(w.Boot) <= 64 && w.Parts > 0 && w.Parts <= maxParts && w.Part >= 0 && w.Part < w.Parts &&
+		w.Round < math.MaxUint64/2 && len(w.Counts) <= wordCounts
 }

@@ -26,7 +26,6 @@ const (
 // It begins as a [Fleet], in which every gateway talks to every other. When there are more than
 // [SmallFleet], one of them becomes the aggregator, and the others ask it for quota. It grants only
 // what the claims of all gateways leave, so limits stay exact, and each report has one receiver.
-// While a gateway of an earlier release takes part, all go back to a Fleet.
 //
 // The aggregator copies all claims to a deputy, which takes over when the beacons stop. If the
 // deputy is gone as well, any gateway does. Every gateway reports all its counts to a new
@@ -48,7 +47,6 @@ type Node struct {
 	beacon     Message     // the last one of the aggregator that it follows
 	heard      int64       // when that arrived; in a Fleet, when this gateway last offered to aggregate
 	ticked     int64       // when Tick was last called
-	olderUntil int64       // until when a gateway of an earlier release is assumed to run
 	aggregator *aggregator // nil unless this gateway is the aggregator
 	pool       *pool       // the claims that it knows as the aggregator, or would start with
 	copies     uint64      // how many copies it has received in sequence as the deputy
@@ -149,7 +147,7 @@ func (n *Node) Tick(now int64, waiting bool) (out Output) {
 		n.out.Words = append(n.out.Words, f.Tick(now, waiting)...)
 		n.broadcastNotes(&n.notes)
 		// The offer takes effect when it comes back, which shows that the bus permits its subject.
-		if size := f.Peers() + 1; size > SmallFleet && now >= n.olderUntil && now-n.heard >= beaconEvery && f.sortsFirst() {
+		if size := f.Peers() + 1; size > SmallFleet && now-n.heard >= beaconEvery && f.sortsFirst() {
 			n.heard = now
 			n.send(Message{Kind: kindBeacon, Rank: 1, Size: size})
 		}
@@ -184,12 +182,6 @@ func (n *Node) TakeWord(w Word, now int64) {
 	from := processOf(w.Gateway, w.Boot)
 	if !w.sound() || from == n.self {
 		return
-	}
-	if isOlder(w.Boot) {
-		if n.olderUntil = now + int64(recovers); n.fleet == nil {
-			n.member.leave(now)
-			n.beginFleet(now, w.Gateway)
-		}
 	}
 	if n.fleet != nil {
 		n.out.Words = append(n.out.Words, n.fleet.Take(w, now)...)
@@ -231,7 +223,6 @@ func (n *Node) takeBeacon(m Message, now int64) {
 	wins := cmp.Or(cmp.Compare(m.Rank, was.Rank), cmp.Compare(m.From.Name, was.From.Name), cmp.Compare(m.From.Boot, was.From.Boot)) < 0
 	vacant := n.aggregator == nil && now-n.heard > vacantAfter-beaconEvery
 	switch {
-	case now < n.olderUntil:
 	case n.fleet != nil, m.From == was.From, wins, vacant:
 		n.follow(m, now)
 	case n.aggregator != nil && m.Ready: // the gateways of the other aggregator have yet to report

@@ -49,8 +49,6 @@ func TestNode_OffersToAggregateALargeFleet(t *testing.T) {
 		"one more than a small fleet": {func(*Node) {}, 1},
 		"a small fleet":               {func(n *Node) { delete(n.fleet.peers, "0") }, 0},
 		"another one sorts first":     {func(n *Node) { n.fleet.peers["0"].name = "gw-1" }, 0},
-		"an older gateway has left":   {func(n *Node) { n.olderUntil = testStart }, 1},
-		"an older gateway may run":    {func(n *Node) { n.olderUntil = testStart + 1 }, 0},
 		"it has offered recently":     {func(n *Node) { n.heard++ }, 0},
 	} {
 		n := NewNode(New(), testSelf, testStart)
@@ -66,22 +64,19 @@ func TestNode_FollowsTheBetterAggregator(t *testing.T) {
 	t.Parallel()
 	const overdue = vacantAfter - beaconEvery
 	for name, tc := range map[string]struct {
-		beacon         Message
-		silence, older int64
-		follows        bool
+		beacon  Message
+		silence int64
+		follows bool
 	}{
-		"the same one":              {Message{From: testLeader, Rank: 2}, 0, 0, true},
-		"a lower rank":              {Message{From: testOther, Rank: 1}, 0, 0, true},
-		"a higher rank":             {Message{From: testOther, Rank: 3, Ready: true}, overdue, 0, false},
-		"a later name":              {Message{From: testOther, Rank: 2}, 0, 0, false},
-		"its own one is overdue":    {Message{From: testOther, Rank: 3}, overdue + 1, 0, true},
-		"an older gateway may run":  {Message{From: testOther, Rank: 1}, 0, testStart + 1, false},
-		"an older gateway has left": {Message{From: testOther, Rank: 1}, 0, testStart, true},
-		"meant for another gateway": {Message{From: testOther, Rank: 1, To: testLeader}, 0, 0, false},
+		"the same one":              {Message{From: testLeader, Rank: 2}, 0, true},
+		"a lower rank":              {Message{From: testOther, Rank: 1}, 0, true},
+		"a higher rank":             {Message{From: testOther, Rank: 3, Ready: true}, overdue, false},
+		"a later name":              {Message{From: testOther, Rank: 2}, 0, false},
+		"its own one is overdue":    {Message{From: testOther, Rank: 3}, overdue + 1, true},
+		"meant for another gateway": {Message{From: testOther, Rank: 1, To: testLeader}, 0, false},
 	} {
 		n, _ := newMember()
 		n.heard -= tc.silence
-		n.olderUntil = tc.older
 		tc.beacon.Kind = kindBeacon
 		tc.beacon.Size = 31
 		n.Take(tc.beacon, testStart)
@@ -164,30 +159,6 @@ func TestNode_ReportsWhenABeaconCallsForIt(t *testing.T) {
 		n.follow(tc.beacon, testStart)
 		checkEqual(t, name, n.member.called, tc.want)
 	}
-}
-
-func TestNode_ReturnsToAFleetOnlyForAnOlderGateway(t *testing.T) {
-	t.Parallel()
-	for name, tc := range map[string]struct {
-		word Word
-		want bool
-	}{
-		"an older gateway":  {Word{Gateway: "gw-1", Boot: "old", Parts: 1}, true},
-		"a current gateway": {Word{Gateway: "gw-1", Boot: aggregates + usersApart, Parts: 1}, false},
-		"a malformed word":  {Word{Gateway: "gw-1", Boot: "old"}, false},
-		"its own word":      {Word{Gateway: testSelf.Name, Boot: testSelf.Boot, Parts: 1}, false},
-	} {
-		n, _ := newMember()
-		n.TakeWord(tc.word, testStart)
-		n.Reconnected()
-		checkEqual(t, name, n.fleet != nil, tc.want)
-		checkEqual(t, name+": knows the aggregator", n.Known()[0] == testLeader.Name, !tc.want)
-		checkEqual(t, name+": needs saved counts", n.Roster() != Roster{}, tc.want)
-	}
-	a := newLeader()
-	a.TakeWord(Word{Gateway: "gw-1", Boot: "new#1" + aggregates + usersApart, Parts: 1}, testStart)
-	checkEqual(t, "receiver of the aggregator's beacon", a.takeSent(kindBeacon)[0].To, Process{"gw-1", "new"})
-	checkEqual(t, "the aggregator's roster", a.Roster(), Roster{Fleets: 1, Peers: 19, Aggregates: true})
 }
 
 func TestNode_LimitsWaitingNotes(t *testing.T) {

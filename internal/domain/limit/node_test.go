@@ -360,23 +360,6 @@ func TestAggregator_ARestartedGatewayCountsOnce(t *testing.T) {
 	}
 }
 
-func TestAggregator_GivesWayToAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	w := newNetwork(t, largeFleet)
-	w.burst(w.hosts[4].l, 60, hourly)
-	w.older = NewFleet(New(), "older", "", w.now)
-	w.older.boot = "b" + usersApart
-	w.postWords([]Word{w.older.Hello()})
-	w.pass(4*time.Second, nil)
-	w.want("on the older gateway", w.burst(w.older.l, 10, hourly), 10)
-	status, _ := w.older.l.Look(Key{Rule: "c-1"}, hourly, w.now, 0)
-	w.want("left there", int(status.Remaining), 30)
-	w.older = nil
-	w.pass(recovers+3*time.Second, nil)
-	w.roles()
-	w.want("left after the upgrade", w.burst(w.hosts[5].l, 100, hourly), 30)
-}
-
 func TestNode_IdleGatewaysSendNothing(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 3, largeFleet} {

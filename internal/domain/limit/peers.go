@@ -78,12 +78,11 @@ func (f *Fleet) sortsFirst() bool {
 }
 
 // idle reports whether the gateway begins no rounds, because for ten seconds nothing was counted and no
-// gateway has come or gone. The open round stays valid meanwhile. Earlier releases would take an idle
-// gateway for lost, so it is never idle among them.
+// gateway has come or gone. The open round stays valid meanwhile.
 func (f *Fleet) idle() bool {
 	active := f.retell || f.l.Len() > 0
 	for _, p := range f.peers {
-		active = active || p.heard != 0 && (!p.live || p.late || isOlder(p.boot))
+		active = active || p.heard != 0 && (!p.live || p.late)
 	}
 	if active {
 		f.woken = f.lived

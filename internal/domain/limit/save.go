@@ -87,17 +87,13 @@ func (n *Node) listLive(now int64) map[string]bool {
 	return live
 }
 
-// ListPeers returns the names of the gateways that this one hears, and the last claims of those that are silent or
-// among the older ones. The control plane has to get these claims before [Node.Adopt] replaces them.
-func (n *Node) ListPeers(now int64, older ...string) (live []string, silent []counts.Holder) {
+// ListPeers returns the names of the gateways that this one hears, and the last claims of those that are silent.
+// The control plane has to get these claims before [Node.Adopt] replaces them.
+func (n *Node) ListPeers(now int64) (live []string, silent []counts.Holder) {
 	isLive := n.listLive(now)
 	heard := map[string]counts.Records{}
-	isOlder := map[string]bool{}
-	for _, name := range older {
-		isOlder[name] = true
-	}
 	isWanted := func(name string) bool {
-		return (!isLive[name] || isOlder[name]) && name != n.self.Name && !strings.Contains(name, "/")
+		return !isLive[name] && name != n.self.Name && !strings.Contains(name, "/")
 	}
 	addClaim := func(of Process, h Hash, c claim, window time.Duration, now int64) {
 		if of.Boot != savedBoot && isWanted(of.Name) && window >= counts.MinWindow && c.until > now {

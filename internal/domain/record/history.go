@@ -155,7 +155,7 @@ func (f found) detach() found {
 func (w *search) reportExtent(out *order.Requests) {
 	out.Since = timex.Later(w.history.since, w.unreadBefore).UTC()
 	out.Unread = w.unreadBefore.After(w.history.since)
-	out.Deleted = w.history.isDeleted || out.Unread // An older control plane knows no other reason for a gap.
+	out.Deleted = w.history.isDeleted || out.Unread
 	out.Unlisted = w.history.isUnlisted && !out.Unread
 	out.Lost = w.recorder.lost.Load()
 }

@@ -89,7 +89,7 @@ func (w *worker) report() *order.Preview {
 		w.p.notes = append(w.p.notes, noteShareEstimated)
 	}
 	if w.refusedFirst {
-		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)
+		w.p.notes = append(w.p.notes, noteRefusedFirst)
 		out.RefusedFirst = true
 	}
 	if w.earlier {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/order"
 )
 
 // naive is a simple limiter: it looks at all calls that it has admitted.
@@ -138,7 +137,7 @@ func TestWhatWasRefusedTakesNothingOfALimit(t *testing.T) {
 	c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
 		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Hour), Per: "global"}}
 	got, err := r.Preview(c, nil, correction.At(noon))
-	if err != nil || got.Limited != 2 || got.Reached != 20 || !slices.Contains(got.Notes, order.NoteRefusedFirst) {
+	if err != nil || got.Limited != 2 || got.Reached != 20 || !got.RefusedFirst {
 		t.Errorf("%+v %v", got, err)
 	}
 }

@@ -135,7 +135,7 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 
 // newAnswer returns an answer without requests.
 func newAnswer(q *order.RequestsAsk) *order.Requests {
-	return &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID, Until: q.Until}
+	return &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}}
 }
 
 // report adds the page, the callers and the totals to an answer.

@@ -5,6 +5,7 @@ import (
 )
 
 const (
+	noteRefusedFirst   = "requests that were already refused do not count"
 	noteShareEstimated = "these figures are an estimate, because a percentage of callers is selected by user name or IP address, and for some recorded requests " +
 		"the gateway has only a pseudonym"
 	noteStagesEstimated = "these figures are an estimate, because the request history has only pseudonyms, so the preview assigns different users to each stage " +

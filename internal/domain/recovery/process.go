@@ -19,7 +19,7 @@ type ProcessEnd string
 const (
 	Stopped   ProcessEnd = "stopped"
 	Crashed   ProcessEnd = "crashed"   // the next process found counts that were not final
-	Restarted ProcessEnd = "restarted" // the next process found no counts, or is of an older release
+	Restarted ProcessEnd = "restarted" // the next process found no counts
 	Removed   ProcessEnd = "removed"
 	Untracked ProcessEnd = "untracked" // it stands for processes that the ledger does not name
 )

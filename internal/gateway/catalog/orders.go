@@ -91,7 +91,7 @@ func (k *Catalog) widenStop(c *correction.Correction) *correction.Correction {
 // ResolveEmergency returns an emergency order with the models that its names stand for at this gateway. The control
 // plane, which does this for other orders, has not seen it.
 func (k *Catalog) ResolveEmergency(e order.Emergency) order.Emergency {
-	e.Corrections = slices.Clone(correction.WithoutOlder(e.Corrections))
+	e.Corrections = correction.DropDoubles(e.Corrections)
 	for i := range e.Corrections {
 		c := &e.Corrections[i]
 		k.sellers.names.NameModels(c, k.listMeanings, k.listAliases)

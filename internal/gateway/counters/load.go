@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 	"time"
 
 	"andon/internal/domain/counts"
@@ -99,7 +98,7 @@ func (s *saver) loadIfDue(ctx context.Context) error {
 // load hands in the last claims of silent gateways, and then adopts what the control plane has about them.
 func (s *saver) load(ctx context.Context, isFirst bool) error {
 	cfg := s.cfg
-	live, err := s.handInClaims(ctx, false)
+	live, err := s.handInClaims(ctx)
 	if err != nil {
 		return err
 	}
@@ -127,22 +126,17 @@ func (s *saver) load(ctx context.Context, isFirst bool) error {
 	return nil
 }
 
-// handInClaims sends the last claims of the gateways that save nothing, and unless onlyOlder is set, of those that are
-// silent. It returns the names of the gateways that this one hears.
-func (s *saver) handInClaims(ctx context.Context, onlyOlder bool) ([]string, error) {
+// handInClaims sends the last claims of the silent gateways. It returns the names of those that this one hears.
+func (s *saver) handInClaims(ctx context.Context) ([]string, error) {
 	var live []string
 	var claims []counts.Holder
-	older := s.older
 	err := s.fleet.callNode(ctx, func(node *limit.Node) {
-		live, claims = node.ListPeers(s.cfg.Clock.Mono(), older...)
+		live, claims = node.ListPeers(s.cfg.Clock.Mono())
 	})
 	if err != nil {
 		return nil, err
 	}
 	for _, holder := range claims {
-		if onlyOlder && (len(holder.Records) == 0 || !slices.Contains(older, holder.Name)) {
-			continue
-		}
 		for _, batch := range holder.Records.Batches() {
 			request := counts.Request{Heard: []counts.Holder{{Name: holder.Name, Records: batch}}}
 			if _, err := s.send(ctx, request); err != nil {

@@ -42,7 +42,6 @@ type saver struct {
 	turn         chan struct{} // filled by run, so that finish comes after it; it guards the fields below
 	epoch        string        // of the last reply; "": the last request has failed
 	mustResend   bool          // the control plane may lack earlier changes
-	older        []string      // the gateways of earlier releases, which save nothing
 	lastSent     time.Time
 	nextReload   time.Time
 	earliestLoad time.Time // so that loads use at most a twentieth of the time
@@ -89,21 +88,14 @@ func (s *saver) run(ctx context.Context) {
 	}
 }
 
-// sendChanges saves the gateway's own counts, and the claims of gateways that save nothing.
+// sendChanges saves the gateway's own counts.
 func (s *saver) sendChanges(ctx context.Context) error {
 	if s.knowsAge.Load() {
 		if err := s.save(ctx, false); err != nil {
 			return err
 		}
 	}
-	if err := s.loadModelsIfDue(ctx); err != nil {
-		return err
-	}
-	if len(s.older) == 0 {
-		return nil
-	}
-	_, err := s.handInClaims(ctx, true)
-	return err
+	return s.loadModelsIfDue(ctx)
 }
 
 // save sends the counts that have changed. isFinal says that there will be no more.
@@ -166,7 +158,6 @@ func (s *saver) send(ctx context.Context, request counts.Request) (*counts.Reply
 	}
 	s.mustResend = s.mustResend || reply.Epoch != s.epoch
 	s.epoch = reply.Epoch
-	s.older = reply.Older
 	s.lastSent = time.Now()
 	return reply, nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // convertToUsage returns a message as it is sent on the bus. The reserved part of a claim follows that claim as a
-// bucket with a negative amount, because older gateways ignore such a bucket, but would reject a new field.
+// bucket with a negative amount.
 func convertToUsage(w *limit.Word) *order.Usage {
 	usage := &order.Usage{
 		Gateway: w.Gateway, Boot: w.Boot, To: w.To, Ask: w.Ask, All: w.All,

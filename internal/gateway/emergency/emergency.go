@@ -55,7 +55,7 @@ type Answer struct {
 	Instead     []Fallback `json:"instead,omitempty"`
 	Warnings    []string   `json:"warnings,omitempty"`
 
-	Gaps     []string `json:"gaps"`     // how this gateway departs from the order; earlier releases leave the field out
+	Gaps     []string `json:"gaps"`     // how this gateway departs from the order
 	Enforces bool     `json:"enforces"` // false: the gateway refuses no requests at all
 }
 
@@ -138,7 +138,7 @@ func (h *Handler) ListWarnings(e order.Emergency) []string {
 func (h *Handler) assessOrder(e order.Emergency) *Answer {
 	a := &Answer{ID: e.ID, Gateway: h.Name, Corrections: []string{}}
 	k := h.Gateway.Catalog()
-	for _, c := range correction.WithoutOlder(e.Corrections) {
+	for _, c := range correction.DropDoubles(e.Corrections) {
 		a.Corrections = append(a.Corrections, c.ID)
 		a.addUnknownModels(k, &c)
 	}

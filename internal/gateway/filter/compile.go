@@ -49,7 +49,7 @@ func Compile(id string, f *correction.Filter, classifiers map[string]Scorer) (r 
 // CompileParams is Compile for the filter of a correction, which may have built-in rules. They replace the patterns of
 // their sets in tool calls. Prompts and other texts are no commands, so the patterns still check those.
 func CompileParams(id string, p *correction.Params, classifiers map[string]Scorer) (Rule, error) {
-	f := p.Filter
+	f := ready.Expand(p)
 	r, err := Compile(id, f, classifiers)
 	sets, regexps := ready.Split(p)
 	if err != nil || sets == nil {

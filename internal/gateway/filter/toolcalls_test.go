@@ -16,10 +16,11 @@ import (
 
 func newReadyGuard(t *testing.T) *filter.Guard {
 	t.Helper()
-	var f correction.Filter
-	if err := ready.Add(&f, ready.Names); err != nil {
+	params := correction.Params{Filter: &correction.Filter{}}
+	if err := ready.Use(&params, ready.Names); err != nil {
 		t.Fatal(err)
 	}
+	f := ready.Expand(&params)
 	set, err := detect.Compile(detect.Spec{Regexps: f.Regexps, Fold: true})
 	if err != nil {
 		t.Fatal(err)

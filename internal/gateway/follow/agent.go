@@ -31,9 +31,6 @@ type Agent struct {
 	Clock *Clock // the time according to the control plane and this machine
 	Lease Lease  // expired until the control plane has answered
 
-	// LacksJobSharing is set if the last lease came from a control plane that shares no background jobs.
-	LacksJobSharing atomic.Bool
-
 	// StoresRequests is set if the last lease came from a control plane that keeps request records in ClickHouse.
 	StoresRequests atomic.Bool
 
@@ -65,6 +62,7 @@ type Agent struct {
 
 	readiness      readiness
 	isHeard        atomic.Bool            // the last heartbeat got a valid answer
+	isControlOlder atomic.Bool            // the control plane's last answer had a lower protocol
 	isWithheld     atomic.Bool            // the last lease told this new pod not to serve yet
 	holdsEmergency atomic.Bool            // the gateway has an emergency order that the audit log lacks
 	detour         atomic.Pointer[string] // the address of the control plane whose API supplies the policy; nil: the bus does
@@ -81,9 +79,10 @@ type Agent struct {
 	keys          chan struct{}  // requests the successors of the trusted keys
 	beat          chan struct{}  // requests a heartbeat ahead of time
 	handing       chan struct{}  // requests that forgotten orders are sent to the control plane
-	descents      atomic.Bool    // the control plane reports whether its states continue the ones held here
+	hasFetched    atomic.Bool    // a control plane has answered this process with its full state
 	ahead         bool           // the control plane does not know the revision held here, and has no later one
 	wake          *time.Timer    // fires when a verdict changes without a new order
+	recheckAt     int64          // when wake is due, on the monotonic clock; 0 if it has fired
 	last          Ordered        // what was last put in force, with all its clauses
 	restage       bool           // a stage has opened or closed since then
 	stageDue      *time.Timer    // fires when a stage may have to be closed
@@ -151,6 +150,7 @@ func (a *Agent) run(ctx context.Context) {
 				continue
 			}
 		case <-a.wake.C:
+			a.recheckAt = 0
 			a.job(a.gateway.Recheck)
 		case <-a.stageDue.C:
 		}
@@ -226,6 +226,11 @@ func (a *Agent) take(signed []byte, received time.Time) {
 
 // acceptOrder verifies an order, and adds it to the batch.
 func (a *Agent) acceptOrder(signed []byte, received time.Time) {
+	if a.isControlOlder.Load() {
+		a.orders.WithLabelValues("refused").Inc()
+		a.ask(a.beat) // Its answer shows whether the control plane has been upgraded since.
+		return
+	}
 	isLost := !a.synced && a.follower.Lost() // An order does not contain what was lost before it.
 	step, err := a.follower.OfferWith(signed, func(o *order.Order, head order.Hash) {
 		if !a.batch.canAdd(o) {
@@ -360,20 +365,23 @@ func (a *Agent) acknowledge(ack order.Ack) {
 }
 
 // takeState accepts a full state. descent is the control plane's signed statement whether the
-// state continues the one held here; a control plane of release 4d5ee7b sends none.
+// state continues the one held here.
 func (a *Agent) takeState(download *order.Download, descent []byte, received time.Time) error {
-	var err error
 	if descent == nil {
-		err = a.follower.FinishDownload(download, nil)
-	} else {
-		var d order.Descent
-		if d, err = order.OpenDescent(descent, a.follower.Trust()); err == nil {
-			if d.Term < a.cfg.Cluster.term() && !a.undone { // while undone, no heartbeat could end a probation
-				return errDeposed
-			}
-			err = a.follower.FinishDownload(download, &d)
-			a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
+		return a.noteProtocol(0)
+	}
+	d, err := order.OpenDescent(descent, a.follower.Trust())
+	if err == nil {
+		if d.Term < a.cfg.Cluster.term() && !a.undone { // while undone, no heartbeat could end a probation
+			return errDeposed
 		}
+		if err := a.noteProtocol(d.Protocol); err != nil {
+			return err
+		}
+		a.hasFetched.Store(true)
+		a.ask(a.handing)
+		err = a.follower.FinishDownload(download, &d)
+		a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
 	}
 	if errors.Is(err, order.ErrMismatch) {
 		return err // an order arrived meanwhile: the state is requested again
@@ -447,34 +455,6 @@ func (a *Agent) acceptEmergency(signed []byte, at, received time.Time) (e order.
 	a.ask(a.beat)
 	a.ask(a.checkIn)
 	return e, cut, err
-}
-
-// schedule sets the timer to the next time at which something changes without an order: a
-// correction begins, a drain ends, a key expires, or the lease does. An early timer does no
-// harm, so it is never set to more than a minute.
-func (a *Agent) schedule() {
-	next := time.Minute
-	now, mono := a.Clock.Span()
-	sooner := func(d int64) {
-		if d > 0 && d < int64(next) {
-			next = time.Duration(d)
-		}
-	}
-	if t := a.gateway.NextChange(time.Unix(0, now.Late)); !t.IsZero() {
-		sooner(t.UnixNano() - now.Late)
-	}
-	sooner(a.Lease.until.Load() - mono)
-	if !a.readiness.isReady.Load() {
-		sooner(a.readiness.findDeadline() - mono)
-	}
-	if leased := !a.Lease.Over(mono); leased != a.leased {
-		if a.leased = leased; leased {
-			a.log.Info("lease renewed; the gateway is in contact with the control plane")
-		} else {
-			a.log.Warn("lost contact with the control plane for longer than the lease; each model now follows its on_stale setting")
-		}
-	}
-	a.wake.Reset(next + time.Millisecond)
 }
 
 // errUndone reports that a job of the agent has panicked.

@@ -96,7 +96,9 @@ func TestAnOlderStateIsNotTakenOver(t *testing.T) {
 			download := p.a.follower.BeginDownload()
 			defer download.Close()
 			download.Prepare(signed)
-			err = p.a.takeState(download, nil, time.Now())
+			state := must(order.OpenState(signed, p.a.Trust()))
+			descent := order.Descent{Protocol: order.Protocol, Held: p.a.follower.State().Position(), State: state.Position(), Descends: true}
+			err = p.a.takeState(download, must(order.Sign(descent, r.signer)), time.Now())
 		}); ended != nil {
 			t.Fatal(ended)
 		}
@@ -146,7 +148,7 @@ func TestLease_WhenOrdersOvertakeTheHeartbeat(t *testing.T) {
 			if c.otherHistory {
 				heads[2][0]++
 			}
-			return must(order.Sign(order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: 2, Head: heads[2], At: time.Now(), TTL: correction.Duration(ringLease)}, r.signer))
+			return must(order.Sign(order.Lease{Protocol: order.Protocol, Gateway: b.Gateway, Nonce: b.Nonce, Revision: 2, Head: heads[2], At: time.Now(), TTL: correction.Duration(ringLease)}, r.signer))
 		}}, generous)
 		if renewed := !a.Lease.Over(a.Clock.Mono()); err != nil || renewed != c.renewed || (len(a.resync) == 0) != c.renewed {
 			t.Errorf("%+v: renewed: %t, requests for the state: %d, error: %v", c, renewed, len(a.resync), err)
@@ -213,7 +215,7 @@ func TestAgent_TakesStates(t *testing.T) {
 		"no answer":               {func(r *rig) { r.bus.broken[order.SubjectSync] = true }, false, 1, []string{"cannot fetch"}},
 		"one that an order overtook": {func(r *rig) {
 			r.restore(2)
-			r.editDescent = func(d *order.Descent) { *d = order.Descent{State: d.State} }
+			r.editDescent = func(d *order.Descent) { *d = order.Descent{Protocol: order.Protocol, State: d.State} }
 		}, false, 1, nil},
 		"one that cannot be compiled": {func(r *rig) {
 			r.issue(putStop("c-2"))
@@ -242,9 +244,8 @@ func TestAgent_TheFirstState(t *testing.T) {
 		expectEqual(t, "requests", r.takeRequests(), "handover")
 
 		r.gateway.setError(nil)
-		r.bus.answerInTurn(order.SubjectSync, string(must(order.Sign(r.state, controlKey))))
-		expectEqual(t, "taken from an older control plane", r.fetch(), true)
-		expectEqual(t, "requests", r.takeRequests(), "heartbeat")
+		expectEqual(t, "taken", r.fetch(), true)
+		expectEqual(t, "requests", r.takeRequests(), "handover heartbeat")
 	})
 }
 

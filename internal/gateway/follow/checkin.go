@@ -223,6 +223,10 @@ func listBuses(nodes []order.Node) (addresses []string) {
 // seekPolicy acts on the best answer for a gateway that is not ready.
 func (c *checkIns) seekPolicy(best *reply, holds []order.Position) {
 	a := c.agent
+	if a.noteProtocol(best.Protocol) != nil {
+		a.detour.Store(nil)
+		return
+	}
 	// With a leader, the bus is the better way, because it also brings a lease.
 	mayUseBus := c.planes.IsBusConnected() && !best.MustRejoin || a.Clock.Mono() < int64(catchUpTime)
 	if best.Leads && mayUseBus {

@@ -64,7 +64,7 @@ func (r *rig) becomePod() *scriptedPlanes {
 
 // describeState returns the answer of a control plane that has the rig's state, and does not lead.
 func (r *rig) describeState() order.CheckInAnswer {
-	return order.CheckInAnswer{Policy: r.state.Position(), IssuedAt: r.state.IssuedAt}
+	return order.CheckInAnswer{Protocol: order.Protocol, Policy: r.state.Position(), IssuedAt: r.state.IssuedAt}
 }
 
 func (p *scriptedPlanes) change(edit func()) {

@@ -76,7 +76,7 @@ type termLeader struct {
 
 func (l termLeader) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
 	if subject == order.SubjectSync {
-		d := order.Descent{State: l.state.Position(), Descends: true, Term: l.term}
+		d := order.Descent{Protocol: order.Protocol, State: l.state.Position(), Descends: true, Term: l.term}
 		return order.WithDescent(must(order.Sign(l.state, l.r.signer)), must(order.Sign(d, l.r.signer)), nil), nil
 	}
 	lease := must(order.OpenLease(must(l.seat.Request(ctx, subject, data)), l.a.Trust()))

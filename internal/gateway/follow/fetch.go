@@ -62,13 +62,13 @@ func (f *stateFetcher) noteHeartbeat() {
 // the calling goroutine, so that orders do not wait for it. The timeout covers only the transfer.
 func (a *Agent) fetch(ctx context.Context, b Bus, timeout time.Duration) bool {
 	received := time.Now()
-	q := order.SyncRequest{Features: a.cfg.Features}
+	q := order.SyncRequest{Protocol: order.Protocol}
 	var download *order.Download
 	a.isFetching.Store(true)
 	defer a.isFetching.Store(false)
 	if err := a.Do(ctx, func() {
 		s := a.State()
-		q.Holds = new(s.Position())
+		q.Holds = s.Position()
 		q.IssuedAt = s.IssuedAt
 		download = a.follower.BeginDownload()
 		a.early = nil // The state will include them.
@@ -96,10 +96,6 @@ func (a *Agent) fetch(ctx context.Context, b Bus, timeout time.Duration) bool {
 	signed, behind := order.CutCheckpoint(data)
 	descent, checkpoint := order.CutDescent(behind)
 	a.witness.passes(checkpoint)
-	a.descents.Store(descent != nil)
-	if descent != nil {
-		a.ask(a.handing)
-	}
 	download.Prepare(signed)
 	isTaken := false
 	err = a.Do(ctx, func() {

@@ -91,18 +91,17 @@ type Bus interface {
 
 // Config is what Open needs. Everything but Bus, Cluster and the fields below Gateway is required.
 type Config struct {
-	Name     string        // of the gateway
-	Boot     string        // identifies this process of the gateway
-	Mode     string        // order.ModeEnforce or order.ModeObserve; "" means the former
-	Data     string        // folder for orders, lists, and the witnessed checkpoints of the ledger
-	Lease    time.Duration // the longest time that a lease is valid without an answer
-	Features []string      // what the gateway can enforce, in the names that corrections use
-	Trust    order.Trust   // Open sets Early if it is nil
-	Bus      Bus           // nil: no control plane; the last stored order and emergency orders apply
-	Cluster  *Cluster      // nil: Open reads it from Data
-	Log      *slog.Logger
-	Guard    *guard.Guard
-	Gateway  Enforcer
+	Name    string        // of the gateway
+	Boot    string        // identifies this process of the gateway
+	Mode    string        // order.ModeEnforce or order.ModeObserve; "" means the former
+	Data    string        // folder for orders, lists, and the witnessed checkpoints of the ledger
+	Lease   time.Duration // the longest time that a lease is valid without an answer
+	Trust   order.Trust   // Open sets Early if it is nil
+	Bus     Bus           // nil: no control plane; the last stored order and emergency orders apply
+	Cluster *Cluster      // nil: Open reads it from Data
+	Log     *slog.Logger
+	Guard   *guard.Guard
+	Gateway Enforcer
 
 	// IsPod means that the gateway has joined with the join secret, and must catch up before it is ready.
 	IsPod bool

@@ -13,7 +13,7 @@ import (
 )
 
 // A control plane that was restored from a backup does not know its latest orders. They stay
-// in force here (see order.Follower.ResyncAfter). The gateway sends them to the control plane,
+// in force here (see order.Follower.FinishDownload). The gateway sends them to the control plane,
 // with their signatures, until they are in its ledger again.
 
 const (
@@ -37,7 +37,7 @@ func (a *Agent) handOver(ctx context.Context, b Bus) {
 			requested = true
 		case <-tick.C:
 		}
-		if a.descents.Load() && (requested || time.Now().After(sync.restUntil)) { // without descents, the control plane has an older version
+		if a.hasFetched.Load() && (requested || time.Now().After(sync.restUntil)) {
 			err := a.compareErasures(ctx, b, &sync)
 			if err != nil && ctx.Err() == nil && !sync.failing {
 				a.log.Warn("cannot sync the records of erased personal data with the control plane; retrying", "error", err)
@@ -51,8 +51,7 @@ func (a *Agent) handOver(ctx context.Context, b Bus) {
 }
 
 // handIn sends the control plane the orders that it has lost. If that fails, the next
-// heartbeat tries again. A control plane of an earlier release may never accept them, so a
-// refusal is logged only if the previous attempt was not refused.
+// heartbeat tries again. A refusal is logged only if the previous attempt was not refused.
 func (a *Agent) handIn(ctx context.Context, b Bus, wasRefused bool) (refused bool) {
 	var proofs []order.Held
 	err := a.Do(ctx, func() {

@@ -169,12 +169,6 @@ func TestHandOver_Schedule(t *testing.T) {
 		expectEqual(t, "requests", count(r), 3)
 		r.expectWarnings("cannot sync the records")
 	})
-	withSyncedRig(t, "an older control plane is not asked", func(t *testing.T, r *rig) {
-		r.a.descents.Store(false)
-		go r.a.handOver(t.Context(), r.bus)
-		r.sleep(erasuresEvery)
-		expectEqual(t, "requests", count(r), 0)
-	})
 	withSyncedRig(t, "only a request ends a rest, and erasures go first", func(t *testing.T, r *rig) {
 		r.restore(2)
 		r.sync()

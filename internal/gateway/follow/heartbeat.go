@@ -24,7 +24,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 	fetching.Go(func() { a.fetchLists(ctx, b) }) // without it, lists would never be complete
 	fetching.Go(func() { a.handOver(ctx, b) })   // without it, a restored control plane would never learn what it has lost
 	defer fetching.Wait()
-	// A file of an earlier release may hold an incomplete state under the right hash: so the
+	// The disk of a gateway of release 0.6 or earlier can have substitutes for corrections under the right hash. So the
 	// state is requested until it has arrived once.
 	states := stateFetcher{agent: a, bus: b, every: every}
 	current := states.fetchState(ctx)
@@ -94,8 +94,6 @@ func (a *Agent) chooseHeartbeatTimeout(every time.Duration) time.Duration {
 // retrySoon is the delay before a failed request is repeated.
 const retrySoon = 200 * time.Millisecond
 
-var errModeUnknown = errors.New("the control plane is too old to support observe mode. Upgrade it, or set gateway.mode to enforce")
-
 // sendHeartbeat sends a heartbeat with this gateway's revision. If the control plane has the same
 // one, its answer renews the lease. An error says why there was no valid answer.
 func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) (failure error) {
@@ -138,8 +136,8 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	if l.Gateway != beat.Gateway || l.Nonce != beat.Nonce {
 		return fmt.Errorf("the control plane's reply belongs to a different heartbeat (from gateway %q)", l.Gateway)
 	}
-	if beat.Mode == order.ModeObserve && l.Mode != beat.Mode {
-		return errModeUnknown
+	if err := a.noteProtocol(l.Protocol); err != nil {
+		return err
 	}
 	term := a.cfg.Cluster.term()
 	if err := a.cfg.Cluster.acceptLease(&l, sent, a.Clock.Mono()); err != nil {
@@ -157,7 +155,6 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	a.witness.shown(&l)
 	a.gateway.Retry(l.Retries)
 	a.noteOutages(l.Outages)
-	a.LacksJobSharing.Store(!l.SharesJobs)
 	a.StoresRequests.Store(l.StoresRequests)
 	a.failedOver.Store(len(beat.Failovers) > 0)
 	a.isWithheld.Store(l.Withheld != "")
@@ -185,9 +182,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		})
 	default:
 		a.log.Error("the control plane has an older policy revision than this gateway; either its data was rolled back, or it is a different control plane", "control", l.Revision, "revision", beat.Revision)
-		if a.descents.Load() {
-			a.ask(a.resync) // the answer says whether the control plane has lost the order
-		}
+		a.ask(a.resync) // the answer says whether the control plane has lost the order
 	}
 	return nil
 }
@@ -241,7 +236,10 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 	rand.Read(nonce[:])
 	mono := a.Clock.Mono()
 	beat := order.Beat{Gateway: a.cfg.Name, Boot: a.cfg.Boot, Nonce: hex.EncodeToString(nonce[:]), Clock: a.Clock.NowWithoutJumpsBack(),
-		Stale: a.Lease.Over(mono), Features: a.cfg.Features, Error: a.trouble}
+		Stale: a.Lease.Over(mono), Protocol: order.Protocol, Error: a.trouble}
+	if a.isControlOlder.Load() {
+		beat.Error = errOlderControl.Error()
+	}
 	a.gateway.Describe(&beat)
 	beat.Mode, beat.Endpoints = a.gateway.Endpoints()
 	beat.Crashes = a.countCrashes()

@@ -60,24 +60,11 @@ func TestHeartbeat_UnusualControlPlanes(t *testing.T) {
 		r.expectError(r.sendHeartbeat(), "")
 		expectEqual(t, "trouble", r.trouble(), "")
 	})
-	withSyncedRig(t, "one that does not know observe mode", func(t *testing.T, r *rig) {
-		r.gateway.mode = order.ModeObserve
-		r.expectError(r.sendHeartbeat(), errModeUnknown.Error())
-		r.editLease = func(l *order.Lease) { l.Mode = order.ModeObserve }
-		r.expectError(r.sendHeartbeat(), "")
-	})
 	withSyncedRig(t, "one that has recorded a change of mode", func(t *testing.T, r *rig) {
 		r.do(func() { r.a.modes.Changes = []order.ModeChange{{Boot: "b"}} })
 		r.editLease = func(l *order.Lease) { l.ModeRecorded = "b" }
 		r.expectError(r.sendHeartbeat(), "")
 		expectEqual(t, "changes", len(r.a.modes.Changes), 0)
-	})
-	withSyncedRig(t, "one that is behind and cannot take orders back", func(t *testing.T, r *rig) {
-		r.a.descents.Store(false)
-		r.restore(0)
-		r.expectError(r.sendHeartbeat(), "")
-		expectEqual(t, "requests", r.takeRequests(), "")
-		r.expectWarnings("older policy revision")
 	})
 	withSyncedRig(t, "one that has passed its probation", func(t *testing.T, r *rig) {
 		r.a.cfg.Cluster.known.Store(&knownCluster{Term: 5})
@@ -196,5 +183,18 @@ func TestHeartbeat_SeeksAnotherLeaderAfterALease(t *testing.T) {
 		expectEqual(t, "within the lease", left.Load(), 0)
 		r.sleep(time.Second)
 		expectEqual(t, "after the lease", left.Load(), 1)
+	})
+}
+
+// Resetting the timer after a job must not lose the moment at which running requests have to end.
+func TestLease_EndsRequestsEvenIfAJobComesFirst(t *testing.T) {
+	t.Parallel()
+	withSyncedRig(t, "a job at the end of the lease", func(t *testing.T, r *rig) {
+		r.expectError(r.sendHeartbeat(), "")
+		r.sleep(ringLease)
+		before := r.gateway.rechecks.Load()
+		r.do(func() {})
+		r.sleep(time.Second)
+		expectEqual(t, "rechecks", r.gateway.rechecks.Load(), before+1)
 	})
 }

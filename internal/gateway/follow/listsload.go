@@ -248,9 +248,6 @@ func (f *fetcher) chunk(ctx context.Context, w io.Writer, m named.Manifest, n in
 		if err != nil {
 			return err
 		}
-		if len(data) == c.Size { // an older control plane sends all of it
-			data = data[at:]
-		}
 		if len(data) == 0 {
 			break
 		}

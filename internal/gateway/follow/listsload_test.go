@@ -19,11 +19,10 @@ import (
 // listSource is a control plane that has one chunk.
 type listSource struct {
 	Bus
-	chunk     []byte
-	damaged   bool
-	trip      time.Duration
-	olderFrom int // from this request on it ignores offset and length; 0: never
-	asked     int
+	chunk   []byte
+	damaged bool
+	trip    time.Duration
+	asked   int
 }
 
 func (s *listSource) Request(_ context.Context, _ string, data []byte) ([]byte, error) {
@@ -33,7 +32,7 @@ func (s *listSource) Request(_ context.Context, _ string, data []byte) ([]byte, 
 	}
 	time.Sleep(s.trip)
 	part := s.chunk
-	if s.asked++; q.Length > 0 && (s.olderFrom == 0 || s.asked < s.olderFrom) {
+	if s.asked++; q.Length > 0 {
 		part = part[q.Offset:min(q.Offset+q.Length, len(part))]
 	} else if s.damaged {
 		return []byte{byte(order.ListLost)}, nil
@@ -52,8 +51,6 @@ func TestChunksComeInPieces(t *testing.T) {
 	}{
 		"nearby":                  {listSource{chunk: chunk, trip: time.Millisecond}, 4, nil},
 		"far away":                {listSource{chunk: chunk, trip: 5 * nearby}, 2, nil},
-		"older control plane":     {listSource{chunk: chunk, olderFrom: 1}, 1, nil},
-		"replaced by an older":    {listSource{chunk: chunk, olderFrom: 3}, 3, nil},
 		"damaged at the source":   {listSource{chunk: make([]byte, len(chunk)), damaged: true}, 5, errListLost},
 		"too short at the source": {listSource{chunk: chunk[:100], damaged: true}, 3, errListLost},
 	} {

@@ -158,7 +158,9 @@ func (p *seat) Request(ctx context.Context, subject string, data []byte) ([]byte
 	h := r.logs[p.side%len(r.logs)]
 	switch subject {
 	case order.SubjectSync:
-		return order.Sign(order.State{IssuedAt: time.Now()}, r.signer)
+		state := order.State{IssuedAt: time.Now()}
+		descent := order.Descent{Protocol: order.Protocol, Held: decode[order.SyncRequest](data).Holds, State: state.Position(), Descends: true}
+		return order.WithDescent(must(order.Sign(state, r.signer)), must(order.Sign(descent, r.signer)), nil), nil
 	case order.SubjectConsistency:
 		var q order.ConsistencyRequest
 		if err := json.Unmarshal(data, &q); err != nil || r.mute {
@@ -180,7 +182,7 @@ func (p *seat) Request(ctx context.Context, subject string, data []byte) ([]byte
 		}
 		r.forks[p.name] = len(b.Forks)
 		r.keys[p.name] = b.Witness.Key
-		l := order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: b.Revision, Head: b.Head, At: time.Now(), TTL: correction.Duration(ringLease),
+		l := order.Lease{Protocol: order.Protocol, Gateway: b.Gateway, Nonce: b.Nonce, Revision: b.Revision, Head: b.Head, At: time.Now(), TTL: correction.Duration(ringLease),
 			Checkpoint: r.checkpointLocked(h), LedgerKey: r.key, Witnesses: map[string]string{}}
 		if len(b.Peers) > order.MaxPeers {
 			r.t.Errorf("a beat asks for %d keys", len(b.Peers))

@@ -73,6 +73,8 @@ func (a *Agent) Ready() (bool, string) {
 	reason := *a.readiness.reason.Load()
 	if denial := a.denial.Load(); denial != nil {
 		reason += ", because " + denial.Error()
+	} else if a.isControlOlder.Load() {
+		reason += ", because " + errOlderControl.Error()
 	}
 	return false, reason
 }

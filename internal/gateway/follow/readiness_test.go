@@ -46,7 +46,7 @@ func TestReadiness_OfARestartedPod(t *testing.T) {
 	})
 	withSyncedRig(t, "it keeps a policy that is newer than the control plane's", func(t *testing.T, r *rig) {
 		planes := r.becomePod()
-		planes.answer(firstPlane, order.CheckInAnswer{Withheld: "another gateway has a newer policy"})
+		planes.answer(firstPlane, order.CheckInAnswer{Protocol: order.Protocol, Withheld: "another gateway has a newer policy"})
 		r.sleep(catchUpTime + time.Second)
 		r.expectReady("")
 		expectEqual(t, "sources", len(planes.copyCalls().fetchedFrom), 0)
@@ -54,7 +54,7 @@ func TestReadiness_OfARestartedPod(t *testing.T) {
 	withSyncedRig(t, "it waits longer for a leader, but not forever", func(t *testing.T, r *rig) {
 		planes := r.becomePod()
 		planes.change(func() { planes.isConnected = true })
-		planes.answer(firstPlane, order.CheckInAnswer{Leads: true, Policy: order.Position{Revision: 2}})
+		planes.answer(firstPlane, order.CheckInAnswer{Protocol: order.Protocol, Leads: true, Policy: order.Position{Revision: 2}})
 		r.sleep(maxCatchUpTime - time.Second)
 		r.expectReady("current policy")
 		r.sleep(2 * time.Second)

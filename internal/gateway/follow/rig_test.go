@@ -194,7 +194,7 @@ func decode[T any](data []byte) (value T) {
 }
 
 func (r *rig) answerSync(data []byte) ([]byte, error) {
-	d := order.Descent{Held: *decode[order.SyncRequest](data).Holds, State: r.state.Position(), Descends: true}
+	d := order.Descent{Protocol: order.Protocol, Held: decode[order.SyncRequest](data).Holds, State: r.state.Position(), Descends: true}
 	r.editDescent(&d)
 	return order.WithDescent(must(order.Sign(r.state, r.signer)), must(order.Sign(d, r.signer)), nil), nil
 }
@@ -202,6 +202,7 @@ func (r *rig) answerSync(data []byte) ([]byte, error) {
 func (r *rig) answerBeat(data []byte) ([]byte, error) {
 	beat := decode[order.Beat](data)
 	lease := order.Lease{
+		Protocol: order.Protocol,
 		Gateway:  beat.Gateway,
 		Nonce:    beat.Nonce,
 		Revision: r.state.Revision,

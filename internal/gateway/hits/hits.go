@@ -141,36 +141,29 @@ func (h *Counts) ReportSoon(announce func()) {
 }
 
 // Report returns the counts. Those of corrections that the policy no longer has are returned a last
-// time, and deleted. shadows has those in shadow mode, which earlier control planes read.
-func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, shadows map[string]int64) {
-	mode := map[string]correction.Mode{}
+// time, and deleted.
+func (h *Counts) Report(policy *correction.Policy) map[string]order.Hits {
+	isActive := map[string]bool{}
 	policy.Each(func(r *correction.Rule) bool {
-		mode[r.Correction.ID] = r.Correction.Mode
+		isActive[r.Correction.ID] = true
 		return true
 	})
-	all, shadows = map[string]order.Hits{}, map[string]int64{}
+	all := map[string]order.Hits{}
 	h.of.Range(func(id, v any) bool {
-		m, stands := mode[id.(string)]
-		if !stands {
+		if !isActive[id.(string)] {
 			h.of.Delete(id)
 		}
 		x := v.(*hit)
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		if len(all) < order.MaxShadows {
+		if len(all) < order.MaxHits {
 			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now())),
 				Endpoints: x.endpoints, Rules: x.rules, Checked: x.checked, Unchecked: x.unchecked}
 		}
-		if m == correction.Shadow && len(shadows) < order.MaxShadows {
-			shadows[id.(string)] = x.calls
-		}
 		return true
 	})
-	h.Reviews.Report(all, func(id string) bool {
-		_, stands := mode[id]
-		return !stands
-	})
-	return all, shadows
+	h.Reviews.Report(all, func(id string) bool { return !isActive[id] })
+	return all
 }
 
 // minute counts calls by the second, for the last 60 seconds.

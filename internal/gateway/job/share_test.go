@@ -1,8 +1,6 @@
 package job
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -26,47 +24,10 @@ func newWork(kind string) order.Work {
 	return order.Work{ID: "j-1", Kind: kind, Gateway: "gw-1", Upstream: "sim", Models: []string{"sim-large"}, State: order.WorkRunning, Created: time.Now()}
 }
 
-func TestShare_JobsOfAReleasedGateway(t *testing.T) {
-	t.Parallel()
-	book := sharedjob.DecodeBook(nil, time.Now())
-	book.ApplyOlder("gw-1", []order.Work{newWork(Batch)}, time.Now())
-	other := InMemory()
-	exchange(book, "gw-2", other)
-	book.Tidy(sharedjob.Fleet{Sharing: []string{"gw-2"}}, time.Now())
-	exchange(book, "gw-2", other)
-	other.Decide(1, func(j *Job) (Ruling, bool) { return Ruling{Forbidding: []string{"c-1"}}, !j.IsCopy() })
-	exchange(book, "gw-2", other)
-	if got := book.Summarize(time.Now()).Uncanceled; got["c-1"][order.StopLostDetails] != 1 {
-		t.Errorf("after the gateway has left: %v", got)
-	}
-
-	dir := t.TempDir()
-	stored := `{"id":"j-1","kind":"batch","gateway":"gw-1","upstream":"sim","state":"running","created":"` + time.Now().Format(time.RFC3339) +
-		`","wire":"openai","cancel_path":"/cancel","own":true,"facts":[{"model":"sim-large","n":1}]}` + "\n"
-	if err := os.WriteFile(filepath.Join(dir, FileName), []byte(stored), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	upgraded := Open(dir, quiet)
-	defer upgraded.Close()
-	exchange(book, "gw-1", upgraded)
-	exchange(book, "gw-1", upgraded)
-	exchange(book, "gw-2", other)
-	if j := other.Find("sim", "j-1"); j.Cancel != "/cancel" || j.OtherKeeper != "gw-1" {
-		t.Errorf("after it has come back upgraded: %+v", j)
-	}
-
-	restored := sharedjob.DecodeBook(nil, time.Now())
-	exchange(restored, "gw-2", other)
-	exchange(restored, "gw-2", other)
-	if jobs := restored.List(&order.WorksAsk{}); len(jobs) != 1 || jobs[0].Details == nil {
-		t.Errorf("after an empty backup was restored: %+v", jobs)
-	}
-}
-
 func TestShare_AHandoverEndsWithTheNewKeepersDecision(t *testing.T) {
 	t.Parallel()
 	book := sharedjob.DecodeBook(nil, time.Now())
-	book.ApplyOlder("gw-1", []order.Work{newWork(Batch)}, time.Now())
+	book.Apply(&sharedjob.Report{Gateway: "gw-1", IsLeaving: true, Jobs: []*sharedjob.Job{{Work: newWork(Batch), Keeper: "gw-1"}}}, time.Now())
 	other := InMemory()
 	expectKeeper := func(when, want string) {
 		t.Helper()
@@ -79,7 +40,7 @@ func TestShare_AHandoverEndsWithTheNewKeepersDecision(t *testing.T) {
 		}
 	}
 	exchange(book, "gw-2", other)
-	book.Tidy(sharedjob.Fleet{Sharing: []string{"gw-2"}}, time.Now())
+	book.Tidy([]string{"gw-2"}, time.Now())
 	exchange(book, "gw-2", other)
 	expectKeeper("before the decision", "gw-1")
 	other.Decide(1, func(*Job) (Ruling, bool) { return Ruling{}, true })

@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -55,8 +54,6 @@ type Watcher struct {
 	Guard   *guard.Guard
 	Cancels *prometheus.CounterVec // counts the attempts to cancel, by their result
 
-	LacksSharing *atomic.Bool // see follow.Agent.LacksJobSharing
-
 	asking sync.WaitGroup
 }
 
@@ -65,7 +62,6 @@ func (w *Watcher) Run(ctx context.Context) {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	var decidedBy *ruleset.Ruleset
-	var lackedSharing bool
 	var nextChange time.Time // when the verdicts change without a new order; zero: never
 	for {
 		select {
@@ -79,10 +75,8 @@ func (w *Watcher) Run(ctx context.Context) {
 		latest := time.Unix(0, now.Late)
 		active := w.Gateway.Ruleset()
 		isDue := !nextChange.IsZero() && !latest.Before(nextChange)
-		lacksSharing := w.LacksSharing.Load()
-		if active != nil && (active != decidedBy || isDue || lacksSharing != lackedSharing || w.Jobs.Undecided()) {
-			w.decideJobs(active, now, lacksSharing)
-			lackedSharing = lacksSharing
+		if active != nil && (active != decidedBy || isDue || w.Jobs.Undecided()) {
+			w.decideJobs(active, now)
 			decidedBy = active
 			nextChange = active.Policy.NextChange(latest)
 		}
@@ -106,7 +100,7 @@ func (w *Watcher) reportChanges() {
 	if len(changed) == 0 || w.Bus == nil {
 		return
 	}
-	changes := sharedjob.Changes{Gateway: w.Name, Works: changed, IsShared: true}
+	changes := sharedjob.Changes{Gateway: w.Name, Works: changed}
 	if data, err := follow.Encode(changes); err == nil {
 		w.Bus.Publish(order.SubjectWorkChanged, data)
 	}

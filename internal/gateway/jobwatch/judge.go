@@ -13,7 +13,7 @@ import (
 
 // decideJobs applies a policy to the jobs that this gateway keeps. Emergency orders also apply to its copies, because
 // no control plane may be there to replace a dead keeper.
-func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span, lacksSharing bool) {
+func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span) {
 	hasEmergency := false
 	active.Policy.Each(func(r *correction.Rule) bool {
 		hasEmergency = isEmergency(r.Correction.ID)
@@ -23,12 +23,12 @@ func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span, lacks
 	w.Jobs.Decide(active.Revision, func(j *job.Job) (job.Ruling, bool) {
 		isBehind := j.Gateway != w.Name && active.Revision < j.Revision // It may not have heard of a lift.
 		if !j.IsCopy() && !isBehind {
-			return judge(active, j, now, lacksSharing), true
+			return judge(active, j, now), true
 		}
 		if !hasEmergency || endpoints[j.Upstream] == nil || !j.Own || j.Cancel == "" {
 			return job.Ruling{}, false
 		}
-		ruling := judge(active, j, now, lacksSharing)
+		ruling := judge(active, j, now)
 		return ruling, ruling.Obstacle == "" && slices.ContainsFunc(ruling.Forbidding, isEmergency)
 	})
 }
@@ -36,7 +36,7 @@ func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span, lacks
 // CountForbidden returns how many of a gateway's running jobs a previewed ruleset would cancel, and how many more it
 // may refuse without canceling them. It leaves out copies, so that each job is counted once.
 func CountForbidden(jobs *job.Store, previewed *ruleset.Ruleset, now correction.Span) (canceled, uncanceled int64) {
-	for stop, count := range jobs.CountStops(func(j *job.Job) job.Ruling { return judge(previewed, j, now, false) }) {
+	for stop, count := range jobs.CountStops(func(j *job.Job) job.Ruling { return judge(previewed, j, now) }) {
 		switch stop {
 		case "":
 		case order.StopPending:
@@ -49,10 +49,7 @@ func CountForbidden(jobs *job.Store, previewed *ruleset.Ruleset, now correction.
 }
 
 // judge decides a job's requests like running ones. A cancellation cannot be undone, so it needs certainty.
-//
-// A control plane that lacks sharing calls a stop verified whatever becomes of its jobs. A job of an unknown model is
-// then canceled if any of its possible models is refused, which is what that release expects of a gateway.
-func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span, lacksSharing bool) job.Ruling {
+func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span) job.Ruling {
 	forbidding, refusesAll := listForbidding(active, j, now)
 	ruling := job.Ruling{Forbidding: forbidding, Exempting: j.Exempting}
 	nameless, hadNames := j.WithoutNames()
@@ -63,7 +60,7 @@ func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span, lacksSharin
 	}
 	switch {
 	case len(forbidding) == 0:
-	case j.AnyModel && !refusesAll && !lacksSharing:
+	case j.AnyModel && !refusesAll:
 		ruling.Obstacle = order.StopUnknownModel
 	case !slices.ContainsFunc(forbidding, isCertain):
 		ruling.Obstacle = order.StopLostDetails

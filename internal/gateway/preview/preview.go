@@ -81,7 +81,7 @@ func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview
 		return nil, err
 	}
 	out.Gateway = p.Name
-	out.Pseudonyms = p.Pseudonyms.ID() + "+org" // Earlier gateways count users without their organizations.
+	out.Pseudonyms = p.Pseudonyms.ID() + "+org" // Users are counted with their organizations, and gateways of 0.7 say so too.
 	if c.Params.Instruct != nil {
 		searchSystemPrompts(k, &c, out)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/bounded"
-	"andon/internal/lib/keyfile"
+	"andon/internal/lib/textfile"
 )
 
 // maxKeyFileSize is the largest key_file, in bytes. It leaves room for a long access token in UTF-16.
@@ -22,7 +22,11 @@ func ReadKeyFile(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot read the API key: %w. Check that the file contains only the key, and that Andon's user can read it", err)
 	}
-	key := strings.TrimSpace(string(keyfile.Decode(data)))
+	data, err = textfile.Decode(data)
+	if err != nil {
+		return "", fmt.Errorf("cannot read the API key in %s, %w", path, err)
+	}
+	key := strings.TrimSpace(string(data))
 	switch {
 	case key == "":
 		return "", fmt.Errorf("%s is empty. Write the provider's API key to it", path)

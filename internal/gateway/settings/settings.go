@@ -47,8 +47,7 @@ type Gateway struct {
 	// bytes, which clients ignore. Use 100ms to 1h, or 0 to send none.
 	KeepAlive time.Duration `yaml:"keep_alive"`
 	// Whether streams also get keep-alives before the provider responds. Later errors then arrive as events with
-	// status 200, which SDKs do not retry. If you leave it out but set `keep_alive` above 0, it is `true`, and Andon
-	// warns you. A change needs a restart.
+	// status 200, which SDKs do not retry. A change needs a restart.
 	EarlyKeepAlive bool `yaml:"early_keep_alive"`
 	// How long the gateway still accepts connections after SIGTERM while `/readyz` fails, 0 to 1h. Unless you
 	// set it, a gateway that no load balancer has been checking exits as soon as no request runs.

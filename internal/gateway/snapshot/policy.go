@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/limit"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
@@ -67,7 +68,7 @@ func (d *draft) describeCorrection(c *correction.Correction, encoded []byte, fil
 	}
 	out.Detector = f.Detector
 	if f.Detector == correction.DetectorPatterns {
-		out.Patterns = d.digestJSON(c.ID+".patterns", [2][]string{f.Patterns, f.Regexps})
+		out.Patterns = d.digestJSON(c.ID+".patterns", [2][]string{f.Patterns, ready.Expand(&c.Params).Regexps})
 	}
 	if filterError != nil {
 		out.Error = filterError.Error()

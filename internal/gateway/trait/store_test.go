@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/domain/record"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/testx"
 	"andon/order"
 )
@@ -66,6 +68,12 @@ func from(addr string) func(*Call) {
 }
 
 func matched(c *Call) { c.Filters = []string{"c-1"} }
+
+// chooseMarks returns the marks that the control plane would search for if the application had no template.
+func chooseMarks(answer *order.Traits, before int64) []order.Marks {
+	chosen := likeness.Choose(answer.Whole, before)
+	return likeness.Merge(slicesx.Map(chosen, func(p order.Prompt) order.Marks { return p.Marks }))
+}
 
 func (b *bench) of(user string) *order.Traits {
 	return b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: user}}, Prompts: true})
@@ -120,7 +128,7 @@ func TestEachKindOfTraitFindsItsCallersAlsoAfterARestart(t *testing.T) {
 		b.expect(t, order.LikeAsk{Traits: only("filter", subject)}, "mallory", "filter")
 		b.expect(t, order.LikeAsk{Traits: only("tools", subject)}, "mallory", "tools")
 		b.expect(t, order.LikeAsk{Traits: []order.Trait{{Kind: "account", Value: "device=d-7"}}}, "mallory", "device")
-		b.expect(t, order.LikeAsk{Prompts: subject.Prompts}, "mallory", "prompt")
+		b.expect(t, order.LikeAsk{Prompts: chooseMarks(subject, 0)}, "mallory", "prompt")
 		b.expect(t, order.LikeAsk{Text: template}, "mallory", "prompt")
 		b.expect(t, order.LikeAsk{Text: template, Traits: subject.Callers[0].Traits, Since: b.now.Add(time.Second)})
 		b.restart()
@@ -154,7 +162,7 @@ func TestARequestHasTheTraitsOfItsMoment(t *testing.T) {
 	if nets := only("network", a); len(nets) != 1 || !strings.HasPrefix(nets[0].Value, "203.0.~") || len(only("filter", a)) > 0 {
 		t.Errorf("traits: %v", a.Callers[0].Traits)
 	}
-	b.expect(t, order.LikeAsk{Prompts: a.Prompts}, "ann", "bob")
+	b.expect(t, order.LikeAsk{Prompts: chooseMarks(a, 0)}, "ann", "bob")
 }
 
 func TestACommonTraitIsCountedAndListsNoCaller(t *testing.T) {
@@ -184,7 +192,7 @@ func TestWhatIsTooOldOrErasedLeavesTheDisk(t *testing.T) {
 	b.call("late", template, matched)
 	b.call("erased", template, matched)
 	b.expect(t, text, "early", "late", "erased") // a text is found under both keys, a call under its own
-	if a := b.expect(t, order.LikeAsk{Prompts: b.of("late").Prompts}, "late", "erased"); !a.OtherKeys {
+	if a := b.expect(t, order.LikeAsk{Prompts: chooseMarks(b.of("late"), 0)}, "late", "erased"); !a.OtherKeys {
 		t.Error("the answer does not mention the other key")
 	}
 	erasure := order.ErasedUser{User: b.cfg.Pseudonyms.Of("erased"), At: b.now.Add(-100 * time.Hour)} // by a clock that is behind
@@ -197,7 +205,7 @@ func TestWhatIsTooOldOrErasedLeavesTheDisk(t *testing.T) {
 	b.call("erased", "hi") // the user is new now, and stays
 	b.apply("week 2", 8)   // from a restored control plane, before it repeats the erasure
 	b.apply("week 2", 7, erasure)
-	if a := b.of("erased"); len(a.Callers) != 1 || len(a.Prompts) > 0 {
+	if a := b.of("erased"); len(a.Callers) != 1 || len(a.Whole) > 0 {
 		t.Errorf("after the erasure: %+v", a)
 	}
 	b.apply("week 2", 30, erasure) // a longer time brings nothing back
@@ -293,10 +301,13 @@ func TestAnApplicationsOwnTextLinksNoCallers(t *testing.T) {
 	b.call("two", wrapper+attack)
 	b.call("ordinary", wrapper+prose(r, 400))
 	subject := b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: "one"}}, Prompts: true, Since: since})
-	if !subject.AppText {
-		t.Error("the answer does not say that text was left out")
+	distinct, isRemoved := likeness.RemoveTemplates(subject.Whole, func(ask *order.SampleAsk) []order.Prompt {
+		return b.Traits(&order.TraitsAsk{Sample: ask, Since: since}).Sample
+	})
+	if !isRemoved {
+		t.Error("no text was left out")
 	}
-	b.expect(t, order.LikeAsk{Prompts: subject.Prompts, Since: since}, "one", "two")
+	b.expect(t, order.LikeAsk{Prompts: likeness.Merge(distinct), Since: since}, "one", "two")
 }
 
 func TestADamagedFileLosesOnlyWhatFollows(t *testing.T) {
@@ -373,7 +384,7 @@ func TestLaterPromptsOfBlockedCallersDoNotDisplaceEarlierOnes(t *testing.T) {
 		b.drainQueue()
 	}
 	a := b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: "mallory"}}, Prompts: true, Before: blocked})
-	b.expect(t, order.LikeAsk{Prompts: a.Prompts}, "mallory", "back")
+	b.expect(t, order.LikeAsk{Prompts: chooseMarks(a, blocked.UnixMilli())}, "mallory", "back")
 }
 
 // Else a caller whose first stream spans a block would count as new since the block.

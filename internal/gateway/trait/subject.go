@@ -65,23 +65,11 @@ func (s *Store) Traits(q *order.TraitsAsk) *order.Traits {
 	switch {
 	case q.Sample != nil:
 		out.Sample = s.samplePrompts(q.Sample, q.Since.UnixMilli()).Prompts()
-	case q.Prompts && q.Whole:
+	case q.Prompts:
 		out.Whole = likeness.Candidates(s.listPrompts(subjects, before), before)
 		for i := 0; q.Secrets && i < len(out.Whole); i++ {
 			out.Whole[i].Secret = s.terms.Load().findSecret(out.Whole[i].Key)
 		}
-	case q.Prompts:
-		// An older control plane cannot say who was left out, so only earlier prompts count as a template.
-		sampleApp := func(ask *order.SampleAsk) []order.Prompt {
-			sample := s.samplePrompts(ask, q.Since.UnixMilli()).Sample()
-			if q.Common || len(sample) < likeness.MaxSamples || sample[0].At >= q.Since.UnixMilli() {
-				return nil
-			}
-			return sample
-		}
-		chosen := likeness.Choose(s.listPrompts(subjects, before), before)
-		out.Prompts, out.AppText = likeness.RemoveTemplates(chosen, sampleApp)
-		out.Prompts = likeness.Merge(out.Prompts)
 	}
 	return out
 }

@@ -32,56 +32,57 @@ type row struct {
 	feature string
 	agent   string // empty for names that occur only in requests, or in agents without hooks
 	tools   []string
-	added   []string // like tools, but gateways of release 0.4 and earlier do not know them
 }
 
-// table has the names that each agent sends in its checks. The first name of a feature must be known to every release,
-// because probes of the proxy use it.
+// table has the names that each agent sends in its checks. Probes of the proxy use the first name of a feature.
 var table = []row{
-	{Shell, claudeCode, []string{"Bash", "PowerShell", "Monitor"}, []string{"mcp__workspace__bash", "mcp__remote-devices__device_bash"}},
-	{Shell, codex, []string{"Bash"}, nil},
-	{Shell, geminiCLI, []string{"run_shell_command"}, nil},
-	{Shell, copilotCLI, []string{"bash", "powershell"}, nil},
-	{Shell, anthropic, []string{"bash"}, nil},
+	{Shell, claudeCode, []string{"Bash", "PowerShell", "Monitor", "mcp__workspace__bash", "mcp__remote-devices__device_bash"}},
+	{Shell, codex, []string{"Bash"}},
+	{Shell, geminiCLI, []string{"run_shell_command"}},
+	{Shell, copilotCLI, []string{"bash", "powershell"}},
+	{Shell, anthropic, []string{"bash"}},
 	{Shell, "", []string{
 		"exec_command", "write_stdin", "shell_command", "unified_exec", "exec", "js_repl", "container.exec", // Codex
 		"monitor", "shell", "local_shell", "write_bash", "write_powershell", "run_in_terminal", "execute_command",
 		"run_terminal_cmd", "run_terminal_command", "run_command", "execute_bash", "run_bash", "developer__shell", "terminal", "Shell",
-	}, nil},
+	}},
 
-	{WebSearch, claudeCode, []string{"WebSearch", "WebFetch"}, []string{"mcp__workspace__web_fetch"}},
-	{WebSearch, codex, nil, []string{CodexSearch}},
-	{WebSearch, geminiCLI, []string{"google_web_search", "web_fetch"}, nil},
-	{WebSearch, copilotCLI, []string{"web_fetch", "web_search"}, []string{"github-mcp-server-web_search"}},
-	{WebSearch, anthropic, []string{"web_search", "web_fetch"}, nil},
+	{WebSearch, claudeCode, []string{"WebSearch", "WebFetch", "mcp__workspace__web_fetch"}},
+	{WebSearch, codex, []string{CodexSearch}},
+	{WebSearch, geminiCLI, []string{"google_web_search", "web_fetch"}},
+	{WebSearch, copilotCLI, []string{"web_fetch", "web_search", "github-mcp-server-web_search"}},
+	{WebSearch, anthropic, []string{"web_search", "web_fetch"}},
 	{WebSearch, "", []string{
 		"websearch", "webfetch", "fetch_webpage", "webSearch", "search_web", "internet_search", "google_search",
 		"brave_web_search", "tavily_search", "duckduckgo_search", "fetch_url", "webFetch",
-	}, []string{CodexSearchInScripts}},
+		CodexSearchInScripts,
+	}},
 
 	{ComputerUse, "", []string{
 		"computer", "computer_use", "browser", "browser_use", "text_editor", "str_replace_editor", "str_replace_based_edit_tool", "ComputerUse",
-	}, []string{"mcp__remote-browser__*", "mcp__remote-devices__computer_*", "mcp_browser_agent_*"}},
-	{ComputerUse, claudeCode, nil, []string{
+		"mcp__remote-browser__*", "mcp__remote-devices__computer_*", "mcp_browser_agent_*",
+	}},
+	{ComputerUse, claudeCode, []string{
 		"mcp__claude-in-chrome__*", "mcp__computer-use__*", "mcp__Claude_in_Chrome__*", "mcp__Claude_Browser__*",
 	}},
-	{ComputerUse, codex, nil, []string{"mcp__cua_repl__*", "mcp__node_repl__*"}},
-	{ComputerUse, geminiCLI, nil, []string{"navigate_page", "new_page", "take_snapshot", "take_screenshot", "analyze_screenshot", "click_at"}},
-	{ComputerUse, copilotCLI, nil, []string{"computer-use-*"}},
+	{ComputerUse, codex, []string{"mcp__cua_repl__*", "mcp__node_repl__*"}},
+	{ComputerUse, geminiCLI, []string{"navigate_page", "new_page", "take_snapshot", "take_screenshot", "analyze_screenshot", "click_at"}},
+	{ComputerUse, copilotCLI, []string{"computer-use-*"}},
 
 	{"code_execution", "", []string{
 		"code_execution", "code_interpreter", "execute_code", "run_code", "python", "python_interpreter", "execute_python",
 		"run_python", "CodeInterpreter", "CodeExecution",
-	}, nil},
-	{"code_execution", claudeCode, nil, []string{"mcp__ide__executeCode"}},
-	{"code_execution", codex, nil, []string{"mcp__node_repl__*"}},
+	}},
+	{"code_execution", claudeCode, []string{"mcp__ide__executeCode"}},
+	{"code_execution", codex, []string{"mcp__node_repl__*"}},
 
-	{"file_search", "", []string{"file_search", "FileSearch", "fileSearch", "search_files"}, nil},
+	{"file_search", "", []string{"file_search", "FileSearch", "fileSearch", "search_files"}},
 
 	{"image_output", "", []string{
 		"image_generation", "generate_image", "create_image", "image_gen", "ImageGeneration", "GenerateImage",
-	}, []string{"image_gen__imagegen"}},
-	{"image_output", codex, nil, []string{"image_genimagegen"}},
+		"image_gen__imagegen",
+	}},
+	{"image_output", codex, []string{"image_genimagegen"}},
 }
 
 // Codex's search is the tool run in the namespace web. Its checks join the two without a separator.
@@ -94,7 +95,6 @@ const (
 type Tools struct {
 	Names    []string
 	Prefixes []string // without their stars
-	Added    []string // the names, and prefixes with their stars, that release 0.4 does not know
 }
 
 var byFeature = indexTable()
@@ -103,14 +103,13 @@ func indexTable() map[string]Tools {
 	index := map[string]Tools{}
 	for _, r := range table {
 		tools := index[r.feature]
-		for _, tool := range slices.Concat(r.tools, r.added) {
+		for _, tool := range r.tools {
 			if prefix, isPrefix := strings.CutSuffix(tool, "*"); isPrefix {
 				tools.Prefixes = append(tools.Prefixes, prefix)
 			} else if !slices.Contains(tools.Names, tool) {
 				tools.Names = append(tools.Names, tool)
 			}
 		}
-		tools.Added = append(tools.Added, r.added...)
 		index[r.feature] = tools
 	}
 	return index
@@ -134,7 +133,7 @@ func ShareFeature(a, b string) bool {
 func ListSentBy(agent, feature string) []string {
 	for _, r := range table {
 		if r.agent == agent && r.feature == feature {
-			return slices.Concat(r.tools, r.added)
+			return r.tools
 		}
 	}
 	names := Find(feature).Names

@@ -5,14 +5,6 @@ import (
 	"testing"
 )
 
-func TestTable_TheFirstNameOfAFeatureIsKnownToEveryRelease(t *testing.T) {
-	for feature, tools := range byFeature {
-		if slices.Contains(tools.Added, tools.Names[0]) {
-			t.Errorf("%s starts with %s, which older gateways do not know", feature, tools.Names[0])
-		}
-	}
-}
-
 func TestGuessFeature(t *testing.T) {
 	for tool, want := range map[string]string{
 		"mcp__brave__web_search": WebSearch, "SearchWeb2": WebSearch, "playwright-browser_navigate": ComputerUse,

@@ -202,7 +202,7 @@ func (b *Bus) reconnected() {
 func (b *Bus) lost(err error) {
 	b.denials.record(err)
 	if errors.Is(err, nats.ErrPermissionViolation) && strings.Contains(err.Error(), "for Publish") {
-		return // nothing is lost to this client; the server of an older release refuses newer subjects
+		return // nothing is lost to this client
 	}
 	b.lossErr.Store(&err)
 	select {

@@ -12,7 +12,7 @@ import (
 
 // A NATS server accepts messages of up to 1 MiB unless configured otherwise, and the state
 // with many corrections is larger. So a response that is too large is sent in parts, if the
-// request says that the sender can join them. Gateways of release 4d5ee7b cannot.
+// request says that the sender can join them.
 
 // inParts is a message header. On a request it says that the response may come in parts. On a
 // part it has the response's id, the number of the part from 1, and the number of parts.

@@ -19,8 +19,8 @@ import (
 	"net/url"
 	"time"
 
-	"andon/internal/lib/keyfile"
 	"andon/internal/lib/store"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/timex"
 )
 
@@ -89,7 +89,11 @@ func loadCA(files store.Store, file string, now func() time.Time) (*CA, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the certificate authority: %w", err)
 	}
-	key, certs, err := decode(keyfile.Decode(data))
+	data, err = textfile.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the certificate authority %s: %w", store.Locate(files, file), err)
+	}
+	key, certs, err := decode(data)
 	if err == nil && (key == nil || len(certs) != 1 || !certs[0].IsCA || !key.PublicKey.Equal(certs[0].PublicKey)) {
 		err = errors.New("the file must contain one private key and its CA certificate")
 	}

@@ -38,7 +38,7 @@ func TestReadPIN(t *testing.T) {
 	}{
 		{"longest PIN", writePIN(t, strings.Repeat("1", 255)+"\r\n"), nil, ""},
 		{"PIN too long", writePIN(t, strings.Repeat("1", 256)), ErrPIN, "1 to 255 bytes"},
-		{"zero byte", writePIN(t, "12\x0034"), ErrPIN, "1 to 255 bytes"},
+		{"zero byte", writePIN(t, "12\x0034"), ErrPIN, "NUL character"},
 		{"folder", t.TempDir(), ErrPIN, "must be a regular file"},
 	} {
 		_, err := readPIN(tc.file)

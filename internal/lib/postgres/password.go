@@ -18,6 +18,7 @@ import (
 
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/keyfile"
+	"andon/internal/lib/textfile"
 )
 
 const (
@@ -89,12 +90,16 @@ func (f *passwordFile) readLocked() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	data = bytes.TrimSpace(keyfile.Decode(data))
+	data, err = textfile.Decode(data)
+	if err != nil {
+		return "", fmt.Errorf("%s, %w", f.path, err)
+	}
+	data = bytes.TrimSpace(data)
 	if len(data) == 0 {
 		return "", fmt.Errorf("%s is empty", f.path)
 	}
 	lines, _ := pgpassfile.ParsePassfile(bytes.NewReader(data)) // A line that is too long ends the list.
-	isBare := len(lines.Entries) == 0 && !bytes.ContainsAny(data, "\x00\r\n")
+	isBare := len(lines.Entries) == 0 && !bytes.ContainsAny(data, "\r\n")
 	if f.mayBeBare && isBare { // If it is a half-written line instead, the server refuses it.
 		return string(data), nil
 	}

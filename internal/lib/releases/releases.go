@@ -20,3 +20,6 @@ var All = []Release{
 	{Name: "0.6", Commit: "41fde828d", EntryTypes: 300, PostgreSQL: true},
 	{Name: "0.7", Commit: "22512c149", EntryTypes: 301, PostgreSQL: true},
 }
+
+// Latest returns the last release, whose manual says what must keep working.
+func Latest() Release { return All[len(All)-1] }

@@ -33,12 +33,11 @@ var endsWithSecretName = regexp.MustCompile(secretName + assignment + `$`)
 
 // namedRule finds a secret of any form by the name in front of it.
 var namedRule = Rule{
-	Category:  Credential,
-	Regexp:    nameEnd + assignment + formatRun(namedAlphabet, minNamed, judgedNamed),
-	Check:     checkNamedValue,
-	Rest:      namedAlphabet,
-	named:     true,
-	unchecked: secretName + assignment + formatRun(namedAlphabet, minNamed, maxUnchecked),
+	Category: Credential,
+	Regexp:   nameEnd + assignment + formatRun(namedAlphabet, minNamed, judgedNamed),
+	Check:    checkNamedValue,
+	Rest:     namedAlphabet,
+	named:    true,
 }
 
 // formatRun returns an expression for a run of characters.

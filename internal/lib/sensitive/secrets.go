@@ -8,8 +8,7 @@ import (
 )
 
 const (
-	judgedToken  = 128 // characters by which a longer token is judged
-	maxUnchecked = 256 // characters of a token that an expression without a check matches
+	judgedToken = 128 // characters by which a longer token is judged
 )
 
 // tokenFormat describes tokens that consist of a prefix and at least some characters of an alphabet. Issuers lengthen
@@ -103,24 +102,13 @@ var otherRules = []Rule{
 	privateKeyRule,
 }
 
-// SecretRests matches what the expressions of ListUnchecked leave of private keys and long tokens, along with any
-// other long run of such characters.
-var SecretRests = []string{
-	`[A-Za-z0-9+/]{64}|[A-Za-z0-9+/=]{1,63}(?:\s|\\[rn]){0,16}-----END ` + keyLabel,
-	`(?:[\w+/=.~-]|\\/){256}`,
-}
-
-// wordStart is beginsWord as an expression.
-const wordStart = `(?:\b|_|\\\w|%\w\w|\\u\w{4})`
-
 func listTokenRules() (rules []Rule) {
 	for _, f := range tokenFormats {
 		rules = append(rules, Rule{
-			Category:  f.category,
-			Regexp:    f.prefix + formatRun(f.alphabet, f.least, judgedToken),
-			Check:     f.checkMatch,
-			Rest:      f.alphabet,
-			unchecked: wordStart + f.prefix + formatRun(f.alphabet, f.least, maxUnchecked),
+			Category: f.category,
+			Regexp:   f.prefix + formatRun(f.alphabet, f.least, judgedToken),
+			Check:    f.checkMatch,
+			Rest:     f.alphabet,
 		})
 	}
 	return rules
@@ -176,11 +164,10 @@ const (
 func newKeyWithIDRule(category, secret string) Rule {
 	const format = `[0-9a-f]{%d}\.%s`
 	return Rule{
-		Category:  category,
-		Regexp:    fmt.Sprintf(format, keyIDMatched, secret),
-		Check:     checkKeyWithID,
-		lead:      keyIDLead,
-		unchecked: fmt.Sprintf(format, keyIDDigits, secret),
+		Category: category,
+		Regexp:   fmt.Sprintf(format, keyIDMatched, secret),
+		Check:    checkKeyWithID,
+		lead:     keyIDLead,
 	}
 }
 

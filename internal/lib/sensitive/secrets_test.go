@@ -51,15 +51,6 @@ func findValues(t *testing.T, text string, size int) (matched string) {
 	return matched
 }
 
-func mustSet(t testing.TB, s detect.Spec) *detect.Set {
-	t.Helper()
-	set, err := detect.Compile(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return set
-}
-
 const (
 	hexDigits  = decimal + "abcdef"
 	dashed     = base62 + "_-"
@@ -157,35 +148,6 @@ func TestSecrets_MatchWholeInAnyChunks(t *testing.T) {
 			}
 			if got := detect.Builtin(sensitive.Secrets).FindCategories([]byte(text)); !slices.Equal(got, []string{secret.category}) {
 				t.Errorf("%.60q has the categories %q, want %s", secret.text, got, secret.category)
-			}
-		}
-	}
-}
-
-// Gateways without built-in detectors get these expressions, which must leave nothing of a secret either.
-func TestSecrets_UncheckedExpressionsCoverEverySecret(t *testing.T) {
-	t.Parallel()
-	expressions := append(sensitive.ListUnchecked(sensitive.Secrets), sensitive.SecretRests...)
-	for _, expression := range expressions {
-		if len(expression) > 1024 {
-			t.Errorf("a filter cannot have an expression of %d bytes: %s", len(expression), expression)
-		}
-	}
-	set := mustSet(t, detect.Spec{Regexps: expressions})
-	for _, secret := range makeSecrets(rand.New(rand.NewPCG(4, 4))) {
-		left := []byte(unmark(secret.text))
-		sc := set.Scanner()
-		erase := func(m detect.Match, ok bool) {
-			for ; ok; m, ok = sc.Next() {
-				clear(left[m.Start:m.End])
-			}
-		}
-		erase(sc.Write([]byte(unmark(secret.text))))
-		erase(sc.End())
-		for _, at := range markedPart.FindAllStringIndex(secret.text, -1) {
-			value := left[len(unmark(secret.text[:at[0]])):len(unmark(secret.text[:at[1]]))]
-			if rest := strings.Trim(string(value), "\x00"); rest != "" {
-				t.Errorf("%.60q: %q is left", secret.text, rest)
 			}
 		}
 	}

@@ -2,8 +2,6 @@
 // bounded, case-sensitive expressions with a check on each match. Package detect runs them.
 package sensitive
 
-import "cmp"
-
 // The names of the built-in detectors.
 const (
 	Secrets      = "secrets"
@@ -31,9 +29,8 @@ type Rule struct {
 	// Rest has the characters with which a value goes on after its match, for any length.
 	Rest Alphabet
 
-	named     bool   // the match begins with a name, and only its last run of Rest is the value
-	lead      int    // bytes of the value before the match
-	unchecked string // replaces Regexp where neither Check nor Rest is used
+	named bool // the match begins with a name, and only its last run of Rest is the value
+	lead  int  // bytes of the value before the match
 }
 
 // FindStart returns the offset of the value in a match. It is negative if the value begins before the match.
@@ -56,22 +53,6 @@ func ListRules(name string) []Rule {
 func ListRegexps(name string) (all []string) {
 	for _, r := range ListRules(name) {
 		all = append(all, r.Regexp)
-	}
-	return all
-}
-
-// ListUnchecked returns expressions that need no checks, for gateways without built-in detectors. They match every
-// value that the rules find, but only the beginning of a long secret. SecretRests matches the remainder.
-func ListUnchecked(name string) (all []string) {
-	for _, r := range ListRules(name) {
-		expression := cmp.Or(r.unchecked, r.Regexp)
-		if r.lead > 0 && r.unchecked == "" {
-			expression = formatRun(leadAlphabet, r.lead, r.lead) + "(?:" + expression + ")"
-		}
-		if r.Rest&base64 != 0 {
-			expression += "={0,2}"
-		}
-		all = append(all, expression)
 	}
 	return all
 }

@@ -105,8 +105,8 @@ func splitLegacyList(text string) (values []string) {
 	}
 }
 
-// dropLegacyFlag removes a leading --like, whose value is an operand today. The API keeps sending the flag, because the
-// CLIs of earlier releases need it.
+// dropLegacyFlag removes a leading --like, whose value is an operand today. The API's actions and stored ones have
+// the value under the flag's name.
 func (a *Action) dropLegacyFlag(args []string) []string {
 	if a.Is(FindRelated) && len(args) > 1 && args[0] == "--like" && !looksLikeFlag(args[1]) {
 		return args[1:]

@@ -124,7 +124,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			_ = conn.SetDeadline(time.Now().Add(sessionFor))
 			x := &session{Server: s}
 			x.use(conn)
-			for reply := "220 andon sim smtp"; reply != ""; reply = x.command() {
+			for reply := "220 andon serve sim smtp"; reply != ""; reply = x.command() {
 				if _, err := io.WriteString(x.conn, reply+"\r\n"); err != nil || strings.HasPrefix(reply, "221") {
 					return
 				}

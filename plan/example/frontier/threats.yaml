@@ -211,7 +211,7 @@ triggers:
   - {name: a-canary-is-seen, signal: canary.seen, count: 1, window: 1m, severity: 1, playbook: stop-a-leak, owner: safety-operations}
   - {name: a-forbidden-use-grows, signal: use.found, count: 50, window: 1d, per: org, severity: 3, playbook: prohibit-a-use, owner: safety-operations}
   - {name: an-org-collects, signal: traffic.systematic, count: 3, window: 7d, per: org, severity: 3, playbook: slow-a-copy, owner: serving}
-  # Confidential concerns ("andon concerns raise") never become signals. Staff fire this trigger with:
+  # Confidential concerns ("andon signals concerns raise") never become signals. Staff fire this trigger with:
   #   andon signals send TITLE --type concern.raised --source NAME
   - {name: somebody-is-worried, signal: concern.raised, count: 1, window: 1h, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: queues-grow, signal: capacity.short, count: 5, window: 5m, per: model, severity: 3, playbook: shed-load, owner: serving}

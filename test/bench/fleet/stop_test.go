@@ -87,7 +87,7 @@ func (g *simulated) Describe(b *order.Beat) {
 func openGateway(b *testing.B, name string, conn follow.Bus, trust order.Trust) *follow.Agent {
 	log := slog.New(slog.DiscardHandler)
 	return must(follow.Open(follow.Config{Name: name, Boot: "boot-1", Data: b.TempDir(), Lease: settings.Default().Lease, Trust: trust, Bus: conn,
-		Features: append([]string{string(correction.Stop)}, correction.KnownNeeds()...), Log: log, Guard: guard.New(log), Gateway: &simulated{}}))
+		Log: log, Guard: guard.New(log), Gateway: &simulated{}}))
 }
 
 // startFleet starts a control plane on SQLite, and simulated gateways with a data folder and a TCP connection

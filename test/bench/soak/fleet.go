@@ -81,7 +81,7 @@ func (f *fleet) serve(ctx context.Context, name, file string, args ...string) (*
 	if err != nil {
 		return nil, err
 	}
-	p, err := f.start(f.o.Program, name, append(args, "--config", config, "--data", name)...)
+	p, err := f.start(f.o.Program, name, slices.Concat([]string{"serve"}, args, []string{"--config", config, "--data", name})...)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (f *fleet) setUp(ctx context.Context) error {
 }
 
 func (f *fleet) startProvider(ctx context.Context) error {
-	p, err := f.start(f.o.Program, "provider", "sim", "--listen", "127.0.0.1:0")
+	p, err := f.start(f.o.Program, "provider", "serve", "sim", "--listen", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (c *company) callFunction(name, userAgent string) string {
 
 // findUnlistedTool runs a round of probes, and returns a correction's doubt about a tool, or nil.
 func (c *company) findUnlistedTool(id string) *api.Doubt {
-	c.RunCommand("probe", id)
+	c.RunCommand("corrections", "probe", id)
 	shown, err := ops.Do(c.t.Context(), c.Operator, ops.Call(ops.GetCorrection, id))
 	if err != nil {
 		c.t.Fatal(err)

@@ -40,7 +40,7 @@ func (c *Service) listWarnings(do, subject string) []api.Warning {
 	if do != "list" {
 		return nil
 	}
-	return c.fleet.ListUseWarnings(strings.TrimPrefix(subject, "list "))
+	return c.fleet.ListWarnings(strings.TrimPrefix(subject, "list "))
 }
 
 // addResults adds to a request that was carried out what has become of its corrections. The caller holds no lock.
@@ -121,7 +121,7 @@ func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.O
 			return nil, nil
 		}
 		out, begun = c.correct.Changes(c.registry.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
-		out = append(out, correct.StricterForms(append(correct.StandInWarnings(c.fleet, s, drafts), c.listWarnings(p.Do, p.Subject)...))...)
+		out = append(out, correct.DescribeGatewayWarnings(c.listWarnings(p.Do, p.Subject))...)
 		return nil, nil
 	})
 	return out, begun, err

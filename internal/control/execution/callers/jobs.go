@@ -14,7 +14,6 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -65,34 +64,10 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 	return c.findJobs(cl.R.Context(), &ask)
 }
 
-// askForJobs asks gateways for what they do not share: stored responses, or all jobs if they are older. only is as in
-// registry.Question.
-func (c *Service) askForJobs(ctx context.Context, ask *order.WorksAsk, only []string) (registry.Answers[order.WorksAnswer], error) {
-	return registry.Ask[order.WorksAnswer](ctx, c.registry, registry.Question{Subject: order.SubjectWorks, Body: ask, Within: worksTime, Only: only}, nil)
-}
-
-// collectOlderJobs asks each older gateway once for its running jobs, which it may have started before the control
-// plane did. The gateway announces later ones itself.
-func (c *Service) collectOlderJobs(ctx context.Context) {
-	var collected []string
-	for timex.Sleep(ctx, sharedjob.ReportInterval) == nil {
-		older := c.jobs.listGateways().Older
-		collected = slices.DeleteFunc(collected, func(name string) bool { return !slices.Contains(older, name) })
-		missing := slices.DeleteFunc(older, func(name string) bool { return slices.Contains(collected, name) })
-		if len(missing) == 0 {
-			continue
-		}
-		answers, _ := c.askForJobs(ctx, &order.WorksAsk{State: order.WorkRunning}, missing) // A gateway with a gap is asked again.
-		for i, answer := range answers.All {
-			c.jobs.book.ApplyOlder(answers.From[i], answer.Works, c.Cfg.Now())
-		}
-		collected = append(collected, answers.From...)
-	}
-}
-
 // findJobs joins the shared jobs with those that only a gateway knows.
 func (c *Service) findJobs(ctx context.Context, ask *order.WorksAsk) (api.WorkList, error) {
-	answers, err := c.askForJobs(ctx, ask, nil)
+	question := registry.Question{Subject: order.SubjectWorks, Body: ask, Within: worksTime}
+	answers, err := registry.Ask[order.WorksAnswer](ctx, c.registry, question, nil)
 	if err != nil {
 		return api.WorkList{}, err
 	}
@@ -150,7 +125,7 @@ type WorksEvent struct {
 	order.WorkChanges
 }
 
-// onWorks sends changes of background jobs to watchers. It also records those of older gateways.
+// onWorks sends changes of background jobs to watchers.
 func (c *Service) onWorks(m bus.Msg) {
 	var w sharedjob.Changes
 	if err := json.Unmarshal(m.Data, &w); err != nil || len(w.Works) > order.MaxWorks {
@@ -159,9 +134,6 @@ func (c *Service) onWorks(m bus.Msg) {
 	}
 	if !c.Speaks(m, order.SubjectWorkChanged, w.Gateway) {
 		return
-	}
-	if !w.IsShared {
-		c.jobs.book.ApplyOlder(w.Gateway, w.Works, c.Cfg.Now())
 	}
 	c.Hub.Send(core.Message{Name: "works", Data: WorksEvent{c.Cfg.Now().UTC().Round(0), "works", w.WorkChanges}})
 }

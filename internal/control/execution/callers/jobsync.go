@@ -114,22 +114,6 @@ func (c *jobSharer) publish(data []byte) {
 	}
 }
 
-// listGateways returns the connected gateways.
-func (c *jobSharer) listGateways() (connected sharedjob.Fleet) {
-	c.View(func(*state.State) {
-		for _, p := range c.registry.Live() {
-			if slices.Contains(p.Features, order.FeatureSharedJobs) {
-				connected.Sharing = append(connected.Sharing, p.Gateway)
-			} else {
-				connected.Older = append(connected.Older, p.Gateway)
-			}
-		}
-	})
-	slices.Sort(connected.Sharing)
-	slices.Sort(connected.Older)
-	return connected
-}
-
 // run moves the jobs of silent gateways to others, and stores changes, until ctx ends.
 func (c *jobSharer) run(ctx context.Context) {
 	core.Every(ctx, time.Second, func(context.Context) {
@@ -137,7 +121,7 @@ func (c *jobSharer) run(ctx context.Context) {
 		connected := c.listGateways()
 		c.book.Tidy(connected, now)
 		c.publishChanges()
-		if slices.ContainsFunc(connected.Sharing, func(name string) bool { return c.book.IsOverdue(name, now) }) {
+		if slices.ContainsFunc(connected, func(name string) bool { return c.book.IsOverdue(name, now) }) {
 			c.publish(nil)
 		}
 		c.NoteFault("background jobs cannot be stored, so a restart of the control plane and all gateways would lose them", c.storeChanges())
@@ -175,4 +159,15 @@ func (c *jobSharer) storeChanges() error {
 		c.rewritten = time.Time{}
 	}
 	return err
+}
+
+// listGateways returns the sorted names of the connected gateways.
+func (c *jobSharer) listGateways() (connected []string) {
+	c.View(func(*state.State) {
+		for _, p := range c.registry.Live() {
+			connected = append(connected, p.Gateway)
+		}
+	})
+	slices.Sort(connected)
+	return connected
 }

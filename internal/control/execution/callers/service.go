@@ -51,7 +51,6 @@ func (c *Service) Module() core.Module {
 		},
 		Jobs: []core.Job{
 			{Name: "shared background jobs", Run: c.jobs.run},
-			{Name: "background jobs of older gateways", Run: c.collectOlderJobs},
 		},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectWorkChanged: c.onWorks,

@@ -235,19 +235,9 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 				return ok && b.ID == x.Subject
 			})
 		})
-		out = append(out, c.stricterAfter(s, id, ask, drafts)...)
 		return nil, nil
 	})
 	return out, err
-}
-
-// stricterAfter names the gateways that would enforce a stricter form after a change. drafts are those of
-// an exception or a lift.
-func (c *Service) stricterAfter(s *state.State, id string, ask *api.ChangeAsk, drafts []core.Draft) []api.ActChange {
-	if ask.Do == "share" || ask.Do == "extend" {
-		drafts = []core.Draft{{Body: entry.ChangedBody{ID: id, Share: ask.Share}}}
-	}
-	return StricterForms(StandInWarnings(c.fleet, s, drafts))
 }
 
 // afterChange returns a correction's values after the change.

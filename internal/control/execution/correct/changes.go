@@ -153,29 +153,8 @@ func Begun(drafts []core.Draft) (out []correction.Correction) {
 	return out
 }
 
-// StandInWarnings names the gateways that would enforce a stricter form of the corrections that a
-// command changes, or not follow its stages. The caller must not hold mu.
-func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out []api.Warning) {
-	return core.Read(f.Core, func(*state.State) (out []api.Warning) {
-		for _, d := range drafts {
-			b, ok := d.Body.(entry.ChangedBody)
-			if !ok || d.Kind == entry.TypeLifted {
-				continue
-			}
-			for _, w := range f.StandInWarnings(changedTo(s.Correction(b.ID), &b).WithListed(s.ListsPseudonyms)) {
-				w.Detail = b.ID + ": " + w.Detail
-				out = append(out, w)
-			}
-		}
-		if slices.ContainsFunc(drafts, func(d core.Draft) bool { _, ok := d.Body.(*recovery.Event); return ok }) {
-			out = append(out, f.StageWarnings()...)
-		}
-		return out
-	})
-}
-
-// StricterForms returns warnings about gateways of an earlier release as lines of what a command changes.
-func StricterForms(warnings []api.Warning) (out []api.ActChange) {
+// DescribeGatewayWarnings returns warnings about gateways as lines of what a command changes.
+func DescribeGatewayWarnings(warnings []api.Warning) (out []api.ActChange) {
 	for _, w := range warnings {
 		out = append(out, api.ActChange{What: api.ChangeChanges, Subject: "gateways:", Then: w.Detail})
 	}

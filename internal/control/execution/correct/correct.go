@@ -117,7 +117,7 @@ type Created struct {
 	isContainment bool // it is part of a playbook's temporary containment
 
 	direct        bool // the command can be repeated with acceptOlder, so an operator can be asked
-	acceptOlder   bool // older gateways and endpoints may enforce a much stricter substitute
+	acceptOlder   bool // endpoints may enforce a much stricter substitute
 	fingerprinted bool // completeLike has run
 }
 
@@ -133,17 +133,12 @@ func (c *Service) DraftContainment(s *state.State, op *state.Operator, cor corre
 }
 
 // checkSubstitutes returns an error if a gateway would enforce a substitute that nobody has accepted. A decision or a
-// legal order cannot be asked again, but its operator has seen the warnings about endpoints and spend limits.
+// legal order cannot be asked again, but its operator has seen the warnings about endpoints.
 func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) error {
-	switch {
-	case how.acceptOlder:
-		return nil
-	case how.direct, how.IsRollback:
-		return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckSubstitutes(s, cor) })
-	case cor.IsSpendLimit():
+	if how.acceptOlder || !how.direct && !how.IsRollback {
 		return nil
 	}
-	return c.fleet.CheckOlderGateways(cor)
+	return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckSubstitutes(s, cor) })
 }
 
 func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
@@ -199,10 +194,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	}
 	drafts = glass
 	for i, one := range first {
-		one.ID, one.Needs = callers.CorrectionID(s, how.Before+1+i), c.fleet.NeedsOf(s, &one)
+		one.ID = callers.CorrectionID(s, how.Before+1+i)
 		drafts = append(drafts, core.Draft{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: one, With: id}})
 	}
-	next.Needs = c.fleet.NeedsOf(s, &next)
 	if next.UsesPseudonyms() {
 		next.PseudonymKey = cmp.Or(next.PseudonymKey, c.registry.PseudonymKey())
 	}

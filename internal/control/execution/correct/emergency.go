@@ -57,10 +57,13 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 		return original.ID, nil
 	}
 	contentID := original.ContentID()
-	e.Corrections = correction.WithoutOlder(e.Corrections)
+	e.Corrections = correction.DropDoubles(e.Corrections)
 	for i := range e.Corrections {
 		if !c.registry.ModelsHeld(&e.Corrections[i]) {
 			return e.ID, errors.New("the emergency order names a model that is not known yet, because some gateways have not reported since the control plane started")
+		}
+		if err := core.Read(c.Core, func(*state.State) error { return c.registry.CheckReadable(&e.Corrections[i]) }); err != nil {
+			return e.ID, err
 		}
 	}
 	adopted := false
@@ -76,7 +79,6 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 				cor.AppliedAt = c.EarliestNow()
 			}
 			cor.ReviewBy = core.ReviewDate(&cor, now)
-			cor.Needs = c.fleet.NeedsOf(s, &cor)
 			if s.Correction(cor.ID) != nil {
 				return nil, errors.New("a correction in the emergency order has an ID that is already in use")
 			}

@@ -154,9 +154,7 @@ func (c *Service) draftExcept(s *state.State, b exceptWhat, now time.Time) ([]co
 			continue
 		}
 		next.Except = except
-		next.Needs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(next.Needs, c.fleet.NeedsOf(s, &next)))))
-		next = core.WithNeeds(next)
-		change := entry.ChangedBody{ID: one.ID, Reason: reason, Except: next.Except, Spares: b.Except, Needs: next.Needs}
+		change := entry.ChangedBody{ID: one.ID, Reason: reason, Except: next.Except, Spares: b.Except}
 		if one != r {
 			change.With = r.ID
 		}

@@ -102,14 +102,10 @@ func (c *Service) draftFromScope(s *state.State, r *state.Record, b *exceptWhat,
 		case one != r:
 			change.With = r.ID
 		}
-		// An older gateway can enforce it exactly once the last pseudonym has left.
-		was, is := correction.NeedsOf(&one.Correction), correction.NeedsOf(&next)
-		next.Needs = slices.DeleteFunc(slices.Clone(next.Needs), func(n string) bool { return slices.Contains(was, n) && !slices.Contains(is, n) })
-		next = core.WithNeeds(next)
 		if err := validChange(next, c.StartSpanAt(now)); err != nil {
 			return nil, err
 		}
-		change.UsersOut, change.Needs = correction.UsersWithout(one.Scope.Users, next.Scope.Users), next.Needs
+		change.UsersOut = correction.UsersWithout(one.Scope.Users, next.Scope.Users)
 		out = append(out, core.Draft{Kind: entry.TypeExcepted, Body: change})
 	}
 	return out, nil

@@ -77,9 +77,6 @@ func (c *Service) loosensLimit(old *state.Record, made *entry.CreatedBody, now t
 
 // completeSpendLimit sets the derived fields of a new spend limit. insteadOf is the limit that it replaces, or "".
 func (c *Service) completeSpendLimit(s *state.State, next *correction.Correction, insteadOf string, now time.Time) error {
-	c.View(func(*state.State) {
-		c.fleet.SetSpendSubstitute(next)
-	})
 	if insteadOf == "" {
 		return nil
 	}

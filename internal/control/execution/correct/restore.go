@@ -173,7 +173,8 @@ func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.T
 			if err := s.InCustody(cor.ID, "changed"); err != nil {
 				return err
 			}
-			if err := cmp.Or(c.preview.CheckLists(&cor), c.checkFingerprint(cor.Params.Filter)); err != nil {
+			unreadable := core.Read(c.Core, func(*state.State) error { return c.registry.CheckReadable(&cor) })
+			if err := cmp.Or(unreadable, c.preview.CheckLists(&cor), c.checkFingerprint(cor.Params.Filter)); err != nil {
 				return fmt.Errorf("cannot revert correction %s: %w", cor.ID, err)
 			}
 			if _, err := correction.Compile([]correction.Correction{cor}); err != nil {

@@ -65,7 +65,7 @@ func TestHold_LosesTheTextOfAnErasedUser(t *testing.T) {
 		runPauseDesk(t, name, func(d *pauseDesk) {
 			match := makeMatch("run-1")
 			match.Users = []string{erasedUser}
-			first := d.startGateway("new", d.t.TempDir())
+			first := d.startGateway("gw-1", d.t.TempDir())
 			p, _ := first.Open(match)
 			first.Erase(func(string) bool { return false })
 			d.sync(first)
@@ -73,7 +73,7 @@ func TestHold_LosesTheTextOfAnErasedUser(t *testing.T) {
 			erase(d, first)
 			d.expectText(false)
 
-			second := d.startGateway("old", d.t.TempDir())
+			second := d.startGateway("gw-2", d.t.TempDir())
 			d.expectPaused(true, "run-1", first, second)
 			second.OfferSteps(second.Find("acme", "run-1"), nil, func() []order.HoldStep { return match.Steps })
 			d.sync(second)

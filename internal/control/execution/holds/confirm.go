@@ -27,7 +27,7 @@ func (c *Service) followHolds(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			c.deliverReleases(ctx)
+			c.deliverReleases()
 		case <-c.wake:
 		}
 		c.giveUpLostHolds()
@@ -47,15 +47,10 @@ func (c *Service) startRound() {
 	}
 }
 
-// mustReject reports whether Andon rejects a hold by itself, because its filter has ended. An older gateway has to
-// get the rejection before that.
+// mustReject reports whether Andon rejects a hold by itself, because its filter has ended.
 func (c *Service) mustReject(s *state.State, h *heldRequest) bool {
-	at := c.EarliestNow()
-	if h.older {
-		at = c.Cfg.Now().Add(expiryLead)
-	}
 	filter := s.Correction(h.Correction)
-	return h.narrowed || filter != nil && filter.Status(at).Ended()
+	return filter != nil && filter.Status(c.EarliestNow()).Ended()
 }
 
 // findRelease returns what the gateway of a hold has to be told, or nil if the request should keep waiting.
@@ -113,42 +108,24 @@ func (c *Service) listUnended(s *state.State) []heldRequest {
 		}
 		r := s.Holds.Get(id)
 		report := order.Hold{ID: id, Gateway: r.Gateway, RequestID: r.RequestID, Correction: r.Correction}
-		holds = append(holds, heldRequest{Hold: report, period: r.HoldPeriod, older: c.isOlderGateway(r.Gateway)})
+		holds = append(holds, heldRequest{Hold: report, period: r.HoldPeriod})
 	}
 	return holds
 }
 
 // deliverReleases repeats every decision that no gateway has confirmed.
-func (c *Service) deliverReleases(ctx context.Context) {
+func (c *Service) deliverReleases() {
 	var releases []order.Release
-	var atOlder []heldRequest // each with the outcome that its decision brings about
 	c.View(func(s *state.State) {
 		for _, h := range c.listUnended(s) {
-			release := c.findRelease(s, &h)
-			if release == nil {
-				continue
-			}
-			releases = append(releases, *release)
-			if h.older && !c.isSilent(&h) && c.registry.IsHandling(h.Gateway, h.RequestID) {
-				h.Outcome = outcomeOf(release)
-				atOlder = append(atOlder, h)
+			if release := c.findRelease(s, &h); release != nil {
+				releases = append(releases, *release)
 			}
 		}
 	})
 	for _, release := range releases {
 		c.send(release)
 	}
-	c.confirmAtOlderGateways(ctx, atOlder)
-}
-
-func outcomeOf(release *order.Release) string {
-	switch {
-	case release.Let:
-		return order.HoldAllowed
-	case release.By == core.System:
-		return order.HoldFilterEnded
-	}
-	return order.HoldRejected
 }
 
 // giveUpLostHolds ends the holds that cannot be waiting any more, although their gateways have not said so.
@@ -180,13 +157,7 @@ func (c *Service) recordEndings(ctx context.Context) {
 }
 
 func (c *Service) draftEndings(s *state.State) (drafts []core.Draft) {
-	ids := c.reports.listEscaped(func(id string) bool {
-		record := s.Holds.Get(id)
-		return record != nil && record.Outcome == order.HoldEscaped
-	})
-	ids = slices.AppendSeq(ids, maps.Keys(s.Holds.Unended))
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
+	for _, id := range slices.Sorted(maps.Keys(s.Holds.Unended)) {
 		h := c.reports.find(id)
 		if h == nil || h.Outcome == "" || len(drafts) == maxEndings {
 			continue

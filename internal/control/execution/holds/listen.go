@@ -52,9 +52,9 @@ func (c *Service) onReport(m bus.Msg) {
 	var answer *order.Release
 	count := 0
 	c.View(func(s *state.State) {
-		h = newHeldRequest(report, c.isOlderGateway(report.Gateway), c.Cfg.Now())
+		h = newHeldRequest(report, c.Cfg.Now())
 		if known := c.reports.find(h.ID); known != nil && known.Gateway == h.Gateway {
-			h.period, h.older, h.narrowed = known.period, known.older, known.narrowed
+			h.period = known.period
 		}
 		if report.Over() {
 			h.Outcome = c.interpretOutcome(s, &h)
@@ -80,7 +80,7 @@ func (c *Service) interpretOutcome(s *state.State, h *heldRequest) string {
 	record := findRecord(s, h)
 	switch {
 	case h.Outcome == "":
-		return c.inferOlderOutcome(s, h)
+		return order.HoldUnknown
 	case h.Outcome == order.HoldRejected && (record == nil || record.Decision == "") && c.mustReject(s, h):
 		return order.HoldFilterEnded // Andon has rejected it, not an operator.
 	}

@@ -97,13 +97,13 @@ func (d *pauseDesk) sync(gateways ...*pause.Table) {
 }
 
 func makeMatch(session string) pause.Match {
-	return pause.Match{Pause: order.Pause{Gateway: "new", RequestID: "r-1", Correction: "c-3", Org: "acme", Session: session}, HoldFor: time.Minute,
+	return pause.Match{Pause: order.Pause{Gateway: "gw-1", RequestID: "r-1", Correction: "c-3", Org: "acme", Session: session}, HoldFor: time.Minute,
 		History: "history", Score: 0.9, Reason: "SECRET reason", Steps: []order.HoldStep{{Kind: "tool_call", Tool: "Bash", Text: "SECRET call", New: true}}}
 }
 
 // pauseSession pauses a session at a new gateway.
 func (d *pauseDesk) pauseSession(session string) (*pause.Table, *pause.Pause) {
-	g := d.startGateway("new", d.t.TempDir())
+	g := d.startGateway("gw-1", d.t.TempDir())
 	p, _ := g.Open(makeMatch(session))
 	d.sync(g)
 	return g, p
@@ -136,7 +136,7 @@ func TestPause_Decisions(t *testing.T) {
 	t.Parallel()
 	runPauseDesk(t, "allow", func(d *pauseDesk) {
 		first, p := d.pauseSession("run-1")
-		second := d.startGateway("old", d.t.TempDir())
+		second := d.startGateway("gw-2", d.t.TempDir())
 		d.expectPaused(true, "run-1", first, second)
 		if joined, isNew := second.Open(makeMatch("run-1")); isNew || joined.ID != p.ID {
 			d.t.Fatal("a second match has opened another hold")
@@ -185,7 +185,7 @@ func TestPause_Decisions(t *testing.T) {
 		g, p := d.pauseSession(session)
 		d.must(d.decide(ops.RejectHold.Spec, p.ID))
 		d.expectOutcome(pause.Refused, g, p)
-		d.expectPaused(true, session, g, d.startGateway("old", d.t.TempDir()))
+		d.expectPaused(true, session, g, d.startGateway("gw-2", d.t.TempDir()))
 		d.write(entry.TypeLifted, entry.ChangedBody{ID: "c-3"})
 		d.revision = d.State.Revision
 		d.expectPaused(false, session, g)
@@ -211,7 +211,7 @@ func TestPause_Decisions(t *testing.T) {
 		if d.decide(ops.ReleaseHold.Spec, p.ID) == nil || len(d.list().Holds) > 0 {
 			d.t.Fatal("the session can be allowed after 24 hours")
 		}
-		d.expectPaused(true, "run-1", d.startGateway("old", d.t.TempDir()))
+		d.expectPaused(true, "run-1", d.startGateway("gw-2", d.t.TempDir()))
 	})
 	runPauseDesk(t, "only operators who may decide see the steps", func(d *pauseDesk) {
 		d.pauseSession("run-1")
@@ -230,20 +230,20 @@ func TestPause_NothingLoosensIt(t *testing.T) {
 	runPauseDesk(t, "a restart and a second gateway without the control plane", func(d *pauseDesk) {
 		d.isDown = true
 		folder := d.t.TempDir()
-		first := d.startGateway("new", folder)
-		second := d.startGateway("old", d.t.TempDir())
+		first := d.startGateway("gw-1", folder)
+		second := d.startGateway("gw-2", d.t.TempDir())
 		d.must(second.Listen())
 		ctx, stop := context.WithCancel(d.t.Context())
 		go first.Store(ctx)
 		first.Open(makeMatch("run-1"))
 		d.wait(time.Millisecond)
 		stop()
-		d.expectPaused(true, "run-1", second, d.startGateway("new", folder))
+		d.expectPaused(true, "run-1", second, d.startGateway("gw-1", folder))
 	})
 	runPauseDesk(t, "a new leader and new gateways have lost the calls", func(d *pauseDesk) {
 		lost, p := d.pauseSession("run-1")
 		d.Service = holds.New(d.Core, d.gateways)
-		g := d.startGateway("old", d.t.TempDir())
+		g := d.startGateway("gw-2", d.t.TempDir())
 		d.expectPaused(true, "run-1", g)
 		g.OfferSteps(g.Find("acme", "run-1"), nil, func() []order.HoldStep { return []order.HoldStep{{Kind: "user", Text: "go on"}} })
 		d.sync(g)
@@ -260,10 +260,10 @@ func TestPause_NothingLoosensIt(t *testing.T) {
 		g, _ := d.pauseSession("run-1")
 		d.jump.Store(int64(365 * 24 * time.Hour))
 		d.wait(3 * time.Second)
-		d.expectPaused(true, "run-1", g, d.startGateway("old", d.t.TempDir()))
+		d.expectPaused(true, "run-1", g, d.startGateway("gw-2", d.t.TempDir()))
 	})
 	runPauseDesk(t, "a full table", func(d *pauseDesk) {
-		g := d.startGateway("new", d.t.TempDir())
+		g := d.startGateway("gw-1", d.t.TempDir())
 		d.must(g.Listen())
 		d.isDown = true
 		g.Open(makeMatch("run-1"))
@@ -291,9 +291,9 @@ func TestPause_NothingLoosensIt(t *testing.T) {
 		p, _ := g.Open(makeMatch("run-1"))
 		stranger, err := order.GenerateSigner()
 		d.must(err)
-		forged, err := order.Sign(order.Release{Hold: p.ID, Gateway: "new", Let: true, SawMatch: true}, stranger)
+		forged, err := order.Sign(order.Release{Hold: p.ID, Gateway: "gw-1", Let: true, SawMatch: true}, stranger)
 		d.must(err)
-		cue, err := order.Sign(order.Release{Hold: p.ID, Gateway: "new"}, d.signer) // as it is broadcast after a rejection
+		cue, err := order.Sign(order.Release{Hold: p.ID, Gateway: "gw-1"}, d.signer) // as it is broadcast after a rejection
 		d.must(err)
 		d.tamper = func(reply *order.PauseSyncReply) {
 			*reply = order.PauseSyncReply{Digest: "empty", Releases: append(releases, forged, cue)}

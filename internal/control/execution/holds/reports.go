@@ -1,7 +1,6 @@
 package holds
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -20,8 +19,6 @@ type heldRequest struct {
 	order.Hold
 	period   entry.HoldPeriod
 	heard    time.Time // when its gateway last reported it
-	older    bool      // its gateway lacks order.FeatureConfirmedHolds
-	narrowed bool      // a command was about to narrow its filter, and its gateway is older
 	inferred bool      // Outcome is not from its gateway
 }
 
@@ -32,17 +29,16 @@ type reports struct {
 	open    map[string]*heldRequest
 	ended   map[string]*heldRequest
 	endings []string // the IDs in ended, oldest first
-	escaped []string // the IDs of escaped holds that are not in the ledger yet
 }
 
 func newReports() *reports {
 	return &reports{open: map[string]*heldRequest{}, ended: map[string]*heldRequest{}}
 }
 
-func newHeldRequest(report order.Hold, older bool, now time.Time) heldRequest {
+func newHeldRequest(report order.Hold, now time.Time) heldRequest {
 	wait := min(report.Until.Sub(report.Since), maxWait) // The gateway's clock may differ from this one.
 	period := entry.HoldPeriod{Since: report.Since.UTC(), Until: now.Add(wait).UTC()}
-	return heldRequest{Hold: report, period: period, heard: now, older: older}
+	return heldRequest{Hold: report, period: period, heard: now}
 }
 
 // noteOpen stores the report of a request that waits. If it is new, it returns how many requests its filter holds.
@@ -86,18 +82,6 @@ func (r *reports) noteEnded(h heldRequest) {
 		delete(r.ended, r.endings[0])
 		r.endings = r.endings[1:]
 	}
-	if h.Outcome == order.HoldEscaped && len(r.escaped) < maxHolds {
-		r.escaped = append(r.escaped, h.ID)
-	}
-}
-
-// markNarrowed notes that an open hold has to be rejected.
-func (r *reports) markNarrowed(id string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h := r.open[id]; h != nil {
-		h.narrowed = true
-	}
 }
 
 func (r *reports) findLocked(id string) *heldRequest {
@@ -139,12 +123,4 @@ func (r *reports) listOfRequest(requestID string) (ids []string) {
 		}
 	}
 	return ids
-}
-
-// listEscaped returns the IDs of the escaped holds, after it has forgotten those that isDone reports.
-func (r *reports) listEscaped(isDone func(id string) bool) []string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.escaped = slices.DeleteFunc(r.escaped, func(id string) bool { return r.ended[id] == nil || isDone(id) })
-	return slices.Clone(r.escaped)
 }

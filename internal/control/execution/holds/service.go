@@ -9,9 +9,6 @@
 //   - The content of a held request is only in memory, and only while the request waits.
 //   - A paused session is in the ledger. Only an operator's decision or the recorded end of its filter ends the pause, and
 //     only operators who may decide see its steps. The ledger records such a read before it is answered.
-//
-// Gateways without order.FeatureConfirmedHolds let held requests pass when their filter ends. For them, the package
-// rejects these requests beforehand, and raises an alarm if that was too late.
 package holds
 
 import (

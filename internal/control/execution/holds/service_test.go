@@ -29,7 +29,7 @@ import (
 )
 
 // holdDesk is the service for held requests alone, with a state in memory and the clock of a synctest bubble.
-// The filters c-1 and c-2 are active. The gateways are "new" and "old", which does not confirm decisions.
+// The filters c-1 and c-2 are active. The gateways are "gw-1" and "gw-2".
 type holdDesk struct {
 	*holds.Service
 	State    *state.State // the one that the Core was given
@@ -62,15 +62,14 @@ func newHoldDesk(t *testing.T) *holdDesk {
 	k.Metrics, err = core.NewMetrics(nil)
 	d.must(err)
 	d.gateways = registry.New(k)
-	d.gateways.Add(&registry.Point{Gateway: "new", Features: []string{order.FeatureConfirmedHolds}})
-	d.gateways.Add(&registry.Point{Gateway: "old"})
+	d.gateways.Add(&registry.Point{Gateway: "gw-1"})
+	d.gateways.Add(&registry.Point{Gateway: "gw-2"})
 	d.Service = holds.New(k, d.gateways)
 	k.Hooks = core.Hooks{
 		StillMay: func(context.Context, *state.State, string) error { return nil },
 		Heard:    func([]core.Draft) bool { return true },
 		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
 		CanSign:  func(*state.State, []ledger.Entry) error { return nil },
-		Writing:  d.RejectBeforeLoosening,
 		Issue:    func(*state.State, *order.Order, time.Time) {},
 		Follow:   func(_ *state.State, e ledger.Entry) { d.entries = append(d.entries, e) },
 		Written:  func(*state.State, []ledger.Entry) func() { return nil },
@@ -109,7 +108,7 @@ func (d *holdDesk) wait(duration time.Duration) {
 // report receives a report. By default, c-1 holds h-1 at the new gateway for a minute.
 func (d *holdDesk) report(h order.Hold) {
 	h.ID = cmp.Or(h.ID, "h-1")
-	h.Gateway = cmp.Or(h.Gateway, "new")
+	h.Gateway = cmp.Or(h.Gateway, "gw-1")
 	h.RequestID = cmp.Or(h.RequestID, "r-1")
 	h.Correction = cmp.Or(h.Correction, "c-1")
 	h.Since = time.Now()
@@ -170,9 +169,6 @@ func (d *holdDesk) play(gateway, story string) {
 			d.write(entry.TypeShared, entry.ChangedBody{ID: argument, Share: 0.5})
 		case "extend":
 			d.write(entry.TypeExtended, entry.ChangedBody{ID: argument, ExpiresAt: time.Now().Add(10 * time.Second)})
-		case "change-list":
-			body := entry.ListBody{List: order.ListRef{Name: "list-of-" + argument}}
-			d.RejectBeforeLoosening(d.State, []ledger.Entry{core.Draft{Kind: entry.TypeListPut, Body: body}.Entry()})
 		case "remove-gateway":
 			d.Update(func(*state.State) {
 				d.gateways.Remove(gateway)
@@ -217,53 +213,35 @@ func (d *holdDesk) listEntries(kind string) []ledger.Entry {
 
 func TestHoldService_FollowsAHoldToItsEnd(t *testing.T) {
 	for _, tc := range []struct{ name, gateway, story, want string }{
-		{"waiting", "new", "hold 6s", "listed"},
-		{"silent", "new", "hold 7s", ""},
-		{"repeated", "new", "hold 5s hold 5s", "listed"},
-		{"repeated by another gateway", "new", "hold 5s hold-elsewhere 5s", ""},
-		{"decided", "new", "hold allow 2s", "decision=allowed unconfirmed"},
-		{"confirmed", "new", "hold allow end:allowed 2s", "decision=allowed outcome=allowed recorded=allowed"},
-		{"timed out", "new", "hold end:timed_out 2s", "outcome=timed_out recorded=timed_out closing"},
-		{"a late copy of the first report", "new", "hold end:timed_out hold 2s", "outcome=timed_out recorded=timed_out closing"},
-		{"a second end", "new", "hold end:timed_out end:allowed 2s", "outcome=timed_out recorded=timed_out closing"},
-		{"ended by another gateway", "new", "hold end-elsewhere:allowed 2s", "listed"},
-		{"recalled, and ended by another gateway", "new", "recall end-elsewhere:allowed 2s", ""},
-		{"an unknown outcome", "new", "hold end:exploded 2s", "listed"},
+		{"waiting", "gw-1", "hold 6s", "listed"},
+		{"silent", "gw-1", "hold 7s", ""},
+		{"repeated", "gw-1", "hold 5s hold 5s", "listed"},
+		{"repeated by another gateway", "gw-1", "hold 5s hold-elsewhere 5s", ""},
+		{"decided", "gw-1", "hold allow 2s", "decision=allowed unconfirmed"},
+		{"confirmed", "gw-1", "hold allow end:allowed 2s", "decision=allowed outcome=allowed recorded=allowed"},
+		{"timed out", "gw-1", "hold end:timed_out 2s", "outcome=timed_out recorded=timed_out closing"},
+		{"a late copy of the first report", "gw-1", "hold end:timed_out hold 2s", "outcome=timed_out recorded=timed_out closing"},
+		{"a second end", "gw-1", "hold end:timed_out end:allowed 2s", "outcome=timed_out recorded=timed_out closing"},
+		{"ended by another gateway", "gw-1", "hold end-elsewhere:allowed 2s", "listed"},
+		{"recalled, and ended by another gateway", "gw-1", "recall end-elsewhere:allowed 2s", ""},
+		{"an unknown outcome", "gw-1", "hold end:exploded 2s", "listed"},
 
-		{"its filter ends", "new", "hold lift:c-1", ""},
-		{"rejected for its filter's end", "new", "hold lift:c-1 end:rejected 2s", "outcome=filter_ended recorded=filter_ended closing"},
-		{"rejected before its filter's end", "new", "hold reject lift:c-1 end:rejected 2s", "decision=rejected outcome=rejected recorded=rejected"},
-		{"rejected by an earlier leader", "new", "hold end:rejected 2s", "outcome=rejected recorded=rejected closing"},
-		{"timed out after its filter's end", "new", "hold lift:c-1 end:timed_out 2s", "outcome=timed_out recorded=timed_out closing"},
-		{"its filter is narrowed", "new", "hold narrow:c-1", "listed"},
-		{"its filter expires soon", "new", "extend:c-1 8s hold", "listed"},
+		{"its filter ends", "gw-1", "hold lift:c-1", ""},
+		{"rejected for its filter's end", "gw-1", "hold lift:c-1 end:rejected 2s", "outcome=filter_ended recorded=filter_ended closing"},
+		{"rejected before its filter's end", "gw-1", "hold reject lift:c-1 end:rejected 2s", "decision=rejected outcome=rejected recorded=rejected"},
+		{"rejected by an earlier leader", "gw-1", "hold end:rejected 2s", "outcome=rejected recorded=rejected closing"},
+		{"timed out after its filter's end", "gw-1", "hold lift:c-1 end:timed_out 2s", "outcome=timed_out recorded=timed_out closing"},
+		{"its filter is narrowed", "gw-1", "hold narrow:c-1", "listed"},
+		{"its filter expires soon", "gw-1", "extend:c-1 8s hold", "listed"},
 
-		{"silent beyond its time", "new", "hold 62s", "outcome=unknown recorded=unknown closing"},
-		{"reported beyond its time", "new", "hold 58s hold 4s", "listed"},
-		{"its gateway is removed", "new", "hold remove-gateway 8s", "outcome=unknown recorded=unknown closing"},
-		{"back after it was given up", "new", "hold remove-gateway 8s hold", "listed recorded=unknown closing"},
-		{"claimed after it was given up", "new", "hold remove-gateway 8s hold-elsewhere", "outcome=unknown recorded=unknown closing"},
-		{"ended after it was given up", "new", "hold remove-gateway 8s end:timed_out", "outcome=timed_out recorded=unknown closing"},
-		{"recalled before gateways can report", "new", "recall remove-gateway 6s", ""},
-		{"recalled and never reported", "new", "recall remove-gateway 8s", "outcome=unknown recorded=unknown closing"},
-
-		{"old: its filter is narrowed", "old", "hold narrow:c-1", ""},
-		{"old: another filter is narrowed", "old", "hold narrow:c-2", "listed"},
-		{"old: its list changes", "old", "hold change-list:c-1", ""},
-		{"old: another list changes", "old", "hold change-list:c-2", "listed"},
-		{"old: its filter expires later", "old", "hold extend:c-1", "listed"},
-		{"old: its filter expires soon", "old", "extend:c-1 8s hold", ""},
-		{"old: ended early", "old", "hold end 2s", "outcome=unknown recorded=unknown closing"},
-		{"old: ended on time", "old", "hold 58s end 2s", "outcome=timed_out recorded=timed_out closing"},
-		{"old: only its end is reported", "old", "end 2s", "outcome=unknown"},
-		{"old: ended without its client", "old", "hold end-without-client 2s", "outcome=unknown recorded=unknown closing"},
-		{"old: allowed and ended early", "old", "hold allow end 2s", "decision=allowed outcome=unknown recorded=unknown"},
-		{"old: escaped", "old", "hold narrow:c-1 end 3s", "outcome=escaped recorded=escaped closing"},
-		{"old: escaped unseen", "old", "lift:c-1 end 3s", "outcome=escaped recorded=escaped"},
-		{"old: escaped after a rejection", "old", "hold reject lift:c-1 end 2s", "decision=rejected outcome=escaped recorded=escaped"},
-		{"old: escaped after it was given up", "old", "hold 62s lift:c-1 end 2s", "outcome=escaped recorded=unknown closing recorded=escaped"},
-		{"old: allowed with its filter's end", "old", "hold allow lift:c-1 end 2s", "decision=allowed outcome=allowed recorded=allowed"},
-		{"old: no client at its filter's end", "old", "hold lift:c-1 end-without-client 2s", "outcome=filter_ended recorded=filter_ended closing"},
+		{"silent beyond its time", "gw-1", "hold 62s", "outcome=unknown recorded=unknown closing"},
+		{"reported beyond its time", "gw-1", "hold 58s hold 4s", "listed"},
+		{"its gateway is removed", "gw-1", "hold remove-gateway 8s", "outcome=unknown recorded=unknown closing"},
+		{"back after it was given up", "gw-1", "hold remove-gateway 8s hold", "listed recorded=unknown closing"},
+		{"claimed after it was given up", "gw-1", "hold remove-gateway 8s hold-elsewhere", "outcome=unknown recorded=unknown closing"},
+		{"ended after it was given up", "gw-1", "hold remove-gateway 8s end:timed_out", "outcome=timed_out recorded=unknown closing"},
+		{"recalled before gateways can report", "gw-1", "recall remove-gateway 6s", ""},
+		{"recalled and never reported", "gw-1", "recall remove-gateway 8s", "outcome=unknown recorded=unknown closing"},
 	} {
 		runHoldDesk(t, tc.name, func(d *holdDesk) {
 			d.play(tc.gateway, tc.story)
@@ -283,7 +261,7 @@ func TestHoldService_ExplainsWhyNoDecisionIsPossible(t *testing.T) {
 		{"hold end:timed_out", "not_found", "no longer needs a decision"},
 	} {
 		runHoldDesk(t, tc.story, func(d *holdDesk) {
-			d.play("new", tc.story)
+			d.play("gw-1", tc.story)
 			_, err := d.call(ops.ReleaseHold.Spec, "h-1", `{"reason": "read it"}`)
 			if err == nil || api.AsProblem(err).Code != tc.code || !strings.Contains(err.Error(), tc.text) {
 				d.t.Errorf("got %v, want %s with %q", err, tc.code, tc.text)
@@ -309,7 +287,7 @@ func TestHoldService_IgnoresInvalidReports(t *testing.T) {
 		{"an outcome before the end", func(h *order.Hold) { h.Outcome = order.HoldAllowed }, false},
 	} {
 		runHoldDesk(t, tc.name, func(d *holdDesk) {
-			h := order.Hold{ID: "h-1", Gateway: "new", RequestID: "r-1", Since: time.Now(), Until: time.Now().Add(time.Minute)}
+			h := order.Hold{ID: "h-1", Gateway: "gw-1", RequestID: "r-1", Since: time.Now(), Until: time.Now().Add(time.Minute)}
 			tc.change(&h)
 			d.receive(order.SubjectHold, h)
 			if got := len(d.ListOfRequest("r-1")) > 0; got != tc.listed {
@@ -318,7 +296,7 @@ func TestHoldService_IgnoresInvalidReports(t *testing.T) {
 		})
 	}
 	runHoldDesk(t, "another gateway's name", func(d *holdDesk) {
-		d.receive(order.Named(order.SubjectHold, "old"), order.Hold{ID: "h-1", Gateway: "new", RequestID: "r-1"})
+		d.receive(order.Named(order.SubjectHold, "gw-2"), order.Hold{ID: "h-1", Gateway: "gw-1", RequestID: "r-1"})
 		if got := d.ListOfRequest("r-1"); got != nil {
 			d.t.Errorf("got %+v", got)
 		}
@@ -387,7 +365,7 @@ func TestHoldService_ChoosesWhatALiftAllows(t *testing.T) {
 				d.t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 			}
 		}
-		d.play("new", "reject")
+		d.play("gw-1", "reject")
 		drafts := d.DraftReleases(d.State, "c-1", []string{"h-1", "h-2", "h-3", "h-9"}, "read them")
 		if len(drafts) != 1 || drafts[0].Body.(entry.HoldBody).ID != "h-2" {
 			d.t.Errorf("got %+v, want only the release of h-2", drafts)
@@ -407,7 +385,7 @@ func TestHoldService_ListsOnlyTheHoldsOfOneRequest(t *testing.T) {
 
 func TestHoldService_RefusesInvalidRequests(t *testing.T) {
 	runHoldDesk(t, "requests", func(d *holdDesk) {
-		d.play("new", "hold")
+		d.play("gw-1", "hold")
 		if _, err := d.call(ops.ReleaseHold.Spec, "h-1", `{}`); err == nil || api.AsProblem(err).Field != "reason" {
 			d.t.Errorf("a decision without a reason: %v", err)
 		}

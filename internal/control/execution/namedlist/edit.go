@@ -134,7 +134,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) (api.Li
 	}
 	v.Changed = &changed
 	v.Warnings = slices.Concat(cl.PastedWarnings(), warnings)
-	v.Warnings = append(v.Warnings, c.fleet.ListUseWarnings(name)...)
+	v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 	return v, nil
 }
 

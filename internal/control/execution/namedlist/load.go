@@ -80,7 +80,7 @@ func (c *Service) putList(cl *core.Call) (api.List, error) {
 		return api.List{}, err
 	}
 	v.Load = load
-	v.Warnings = slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListUseWarnings(name))
+	v.Warnings = slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListWarnings(name))
 	return v, nil
 }
 

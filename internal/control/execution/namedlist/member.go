@@ -53,7 +53,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 		return c.registry.Pseudonyms()
 	})
 	names := map[string][]string{}
-	question := registry.Question{Subject: order.SubjectName, Within: nameWait, Needs: registry.KnowsRelated}
+	question := registry.Question{Subject: order.SubjectName, Within: nameWait}
 	for _, e := range entries {
 		user := correction.FoldUser(e)
 		if key != nil && !correction.IsPseudonym(user) {

@@ -84,7 +84,7 @@ func (c *Service) getList(cl *core.Call) (api.List, error) {
 	if err != nil {
 		return api.List{}, err
 	}
-	v.Warnings = c.fleet.ListUseWarnings(name)
+	v.Warnings = c.fleet.ListWarnings(name)
 	return v, nil
 }
 

@@ -56,10 +56,7 @@ func canBeBypassed(cor *correction.Correction) bool {
 
 func (c *Service) findBypasses(s *state.State, models effect.Catalog, now time.Time) map[string][]Bypass {
 	rerouting := slicesx.Filter(s.Unended, func(r *state.Record) bool {
-		if r.IsFailover() && c.fleet.NameGatewaysWithoutFailover() == "" {
-			return false
-		}
-		return r.Action().Refuses() && effect.OffersFallback(&r.Correction) && r.Status(now).Enforced()
+		return !r.IsFailover() && r.Action().Refuses() && effect.OffersFallback(&r.Correction) && r.Status(now).Enforced()
 	})
 	if len(rerouting) == 0 {
 		return nil

@@ -26,7 +26,6 @@ func (c *Service) AddDetectorTest(ctx context.Context, v *api.Preview, cor *corr
 		Subject: order.SubjectPreviews,
 		Body:    &order.PreviewsAsk{TestDetector: detector},
 		Within:  order.DetectorTestTime + time.Second,
-		Needs:   func(p *registry.Point) bool { return p.Knows != nil && p.Knows.Previews },
 	}
 	answers, err := registry.Ask[order.Previews](ctx, c.registry, question, nil)
 	if err != nil {

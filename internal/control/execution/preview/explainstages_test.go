@@ -93,16 +93,13 @@ func TestExplain_PredictsNoAccessThatAGatewayRefuses(t *testing.T) {
 		"a caller of a late stage": {func(b *order.Beat) { b.Stages = waiting }, "globex", "refused", ""},
 		"closed":                   {func(b *order.Beat) { b.Stages["1"] = order.Stage{Closed: true} }, "acme", "refused", "gateway gw-2 closed"},
 		"without the policy":       {func(b *order.Beat) { b.Revision, b.Stages = 0, nil }, "acme", "refused", unconfirmed},
-		"older, with a lease":      {func(b *order.Beat) { b.Stages["1"] = order.Stage{} }, "acme", "served", ""},
-		"older, without a lease":   {func(b *order.Beat) { b.Stages["1"], b.Stale = order.Stage{}, true }, "acme", "refused", unconfirmed},
-		"too old for stages":       {func(b *order.Beat) { b.Features, b.Stages = nil, nil }, "acme", "refused", "gateway gw-2 is too old"},
 		"it serves another model": {func(b *order.Beat) {
 			b.Stages, b.Models, b.Names = waiting, []string{"small"}, []order.ModelNames{{Name: "small"}}
 		}, "acme", "served", ""},
 	} {
 		c, s := newStagedService(t)
 		for _, gateway := range []string{"gw-1", "gw-2"} {
-			b := order.Beat{Gateway: gateway, Boot: "a", Revision: s.Revision, Head: s.Head, Features: []string{correction.NeedsReturned},
+			b := order.Beat{Protocol: order.Protocol, Gateway: gateway, Boot: "a", Revision: s.Revision, Head: s.Head,
 				Models: []string{"large"}, Names: []order.ModelNames{{Name: "large"}}, Stages: map[string]order.Stage{"1": {Waiting: new(false)}}}
 			if gateway == "gw-2" {
 				tc.change(&b)

@@ -42,11 +42,7 @@ const maxDescribed = 10
 // warnOfDroppedRestrictions names the restrictions of a model that do not follow its requests to the fallback that a
 // correction gives them. The caller must not hold mu.
 func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []api.Warning) {
-	if !c.hasInstead(cor) {
-		return nil
-	}
-	older := core.Read(c.Core, func(*state.State) string { return c.fleet.NameGatewaysWithoutFailover() })
-	if cor.IsFailover() && older == "" {
+	if !c.hasInstead(cor) || cor.IsFailover() { // A failover keeps the restrictions.
 		return nil
 	}
 	allDropped := c.readSnapshot(c.registry.Catalog()).ListDropped(cor)
@@ -55,11 +51,6 @@ func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []a
 			names := slices.Clone(dropped.IDs)
 			for i, id := range names[:min(len(names), maxDescribed)] {
 				names[i] = id + " (" + s.Describe(&s.Correction(id).Correction) + ")"
-			}
-			if cor.IsFailover() {
-				out = append(out, warn("restriction_dropped", "fallback", "The older version of Andon on %s treats this failover as a plain stop, so these corrections of %s do not apply there: %s. To keep them, upgrade or apply them to %s too.",
-					older, dropped.Model, strings.Join(names, ", "), dropped.Fallback))
-				continue
 			}
 			out = append(out, warn("restriction_dropped", "fallback", "Callers of %s get the fallback model %s, to which these corrections do not apply: %s. To keep them, apply them to %[2]s too, or use no fallback.",
 				dropped.Model, dropped.Fallback, strings.Join(names, ", ")))

@@ -101,14 +101,9 @@ func isUnanswered(gap api.MissingRecord) bool {
 }
 
 // askForAllOrgs is the asker that gets the names of all affected organizations, or a gap.
-func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string, split *registry.Split) (answers registry.Answers[order.Preview], err error) {
-	if q.lacksPreviews {
-		answers, err = c.askAlone(ctx, q, skip, split)
-	} else {
-		var together registry.Answers[order.Previews]
-		together, err = c.askTogether(ctx, []question{q}, order.PreviewsAsk{Brief: true, AllOrgs: true}, skip, split)
-		answers = pickPreviews(together, 0)
-	}
+func (c *Service) askForAllOrgs(ctx context.Context, question []byte, split *registry.Split) (registry.Answers[order.Preview], error) {
+	together, err := c.askTogether(ctx, [][]byte{question}, order.PreviewsAsk{Brief: true, AllOrgs: true}, split)
+	answers := pickPreviews(together, 0)
 	for i, p := range answers.All {
 		counted, _ := p.Orgs.Count()
 		if len(p.ByOrg) == order.MaxReach && counted > order.MaxReach || len(p.ByOrg) >= order.MaxNamedOrgs {
@@ -124,7 +119,7 @@ const hitTime = 2 * time.Second
 // addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
 // depends on what is not recorded, such as texts and sessions.
 func (c *Service) addHit(ctx context.Context, o *Orgs, cor *correction.Correction, m *Merged) error {
-	ask := registry.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: cor.ID, Limit: 1}, Within: hitTime, Needs: registry.KnowsRequests}
+	ask := registry.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: cor.ID, Limit: 1}, Within: hitTime}
 	answers, err := registry.Ask(ctx, c.registry, ask, func(_ string, a *order.Requests) registry.Extent { return registry.Extent{Why: a.Why} })
 	o.addCallers(m, answers.All...)
 	if m.Undecided > 0 {

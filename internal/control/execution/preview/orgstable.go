@@ -51,9 +51,6 @@ func (c *Service) addUsers(ctx context.Context, o *Orgs, cor *correction.Correct
 	}
 	o.Complete = o.Complete || o.knowsUsers
 	added := slicesx.Filter(table.Gaps, func(gap api.MissingRecord) bool {
-		if gap.Kind == api.GapTooOld { // The table lacks only its latest requests, which its own answer normally has.
-			return slices.ContainsFunc(o.Gaps, func(own api.MissingRecord) bool { return own.Gateway == gap.Gateway })
-		}
 		return gap.Kind != api.GapNotKept // A younger table only shortens the audiencePeriod.
 	})
 	coversRecords := !table.CompleteSince.After(c.registry.FindKeptPeriod().Since) // not right after an upgrade
@@ -99,7 +96,7 @@ func (c *Service) addRefused(o *Orgs, judge *rowJudge, rows []usage.Total, isAll
 		if entry := models[row.Derivative]; entry != nil {
 			model = *entry
 		}
-		if judge.needsVersion && row.Version == "" && model.Version != "" { // Older gateways report no versions.
+		if judge.needsVersion && row.Version == "" && model.Version != "" { // The totals of early releases have no versions.
 			isDecided = false
 			continue
 		}

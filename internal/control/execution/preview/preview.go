@@ -11,7 +11,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/order"
@@ -67,7 +66,6 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	c.criticality(m, cor)
 	m.View(&v, cor)
 	noteGaps(&v, m.gaps)
-	c.countedByEarlier(&v, cor)
 	c.countedByKey(&v, cor)
 	c.monitored(&v, cor)
 	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
@@ -210,7 +208,7 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		cov.Notes = append(cov.Notes, fmt.Sprintf("%d of %d connected gateways did not respond, so their requests are not counted.", cov.Points-cov.Answered, cov.Points))
 	}
 	if len(m.users) > 1 {
-		cov.Notes = append(cov.Notes, "A user of several gateways may be counted more than once. To avoid this, give all gateways the same release and the same gateway.pseudonym_key.")
+		cov.Notes = append(cov.Notes, "A user of several gateways may be counted more than once. To avoid this, give all gateways the same gateway.pseudonym_key.")
 	}
 	v.Unknown, v.Unrecorded = append(v.Unknown, m.Unknown...), m.unrecorded
 	v.Incomplete, v.RefusedFirst = v.Incomplete || m.Incomplete, m.RefusedFirst
@@ -295,30 +293,6 @@ func Rule(cor *correction.Correction, dimension string) string {
 		return "included"
 	}
 	return "excluded"
-}
-
-// countedByEarlier marks the counts as incomplete if a gateway has answered that runs an earlier
-// release, and so may miss calls that the correction reaches.
-func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
-	c.View(func(s *state.State) {
-		needs := correction.NeedsOf(cor)
-		_, reasoning := cor.Params.Clamp["reasoning_tokens"]
-		mayMissCalls := func(need string) bool { return need != "rate.uncached" && need != correction.NeedsSessionAgents } // Their substitutes count more.
-		if !reasoning && !slices.ContainsFunc(needs, mayMissCalls) &&
-			!cor.ListsPseudonyms(s.ListsPseudonyms) && !slices.Contains(c.fleet.NeedsLocked(s, cor), correction.NeedsVerifiedLists) {
-			return
-		}
-		var names []string
-		for _, r := range v.Coverage.Records {
-			if p := c.registry.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
-				names = append(names, r.Name)
-			}
-		}
-		if names != nil {
-			v.Unrecorded, v.Incomplete = true, true
-			v.Unknown = append(v.Unknown, "past traffic, because "+fleet.Each(names)+" runs an older release that may miss matching requests, such as those that only claim to be from an exempt user")
-		}
-	})
 }
 
 // countedByKey sets the rule for a limit that counts by a value which may be unknown,

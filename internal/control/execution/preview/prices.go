@@ -70,33 +70,24 @@ func listModels(models []string) string {
 	return strings.Join(words.FewItems(models, maxNamedModels), ", ")
 }
 
-// optionWarnings names the options of requests that a cap on spending refuses, and the gateways that are too old
-// to price options. Most models lack some rate, so a missing one is no reason to doubt the correction.
+// optionWarnings names the options of requests that a cap on spending refuses.
+// Most models lack some rate, so a missing one is no reason to doubt the correction.
 func optionWarnings(cor *correction.Correction, live []*registry.Point) (out []api.Warning) {
 	field := findSpendField(cor)
 	if field == "" {
 		return nil
 	}
 	var missing missingRates
-	var older []string
 	for _, pt := range live {
 		for _, m := range pt.Names() {
-			switch {
-			case m.Price == nil || m.Price.IsFree() || !countsSpend(cor, pt, m.Name, m.Base):
-			case slices.Contains(pt.Features, order.FeaturePriceOptions):
+			if m.Price != nil && !m.Price.IsFree() && countsSpend(cor, pt, m.Name, m.Base) {
 				missing.add(m.Name, listUsableUnpricedOptions(m.Price))
-			case !slices.Contains(older, pt.Gateway):
-				older = append(older, pt.Gateway)
 			}
 		}
 	}
 	if len(missing.options) > 0 {
 		out = append(out, warn("no_option_price", field, "Requests to %s will be refused if they use an option that has no price, such as %s. The refusal names the rate to add to the model's price.",
 			words.Few(missing.models, maxExamples), words.Either(missing.pickExamples())))
-	}
-	if older != nil {
-		out = append(out, warn("no_option_price", field, "An earlier release runs on %s. It counts service tiers, audio and second models at the plain token prices, and does not count searches. Upgrade to count what the provider bills.",
-			words.Few(older, maxNamedModels)))
 	}
 	return out
 }

@@ -55,7 +55,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		return cor, err
 	}
 	c.coverNames(&cor, now)
-	if err := core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckDeploymentFailover(s, &cor) }); err != nil {
+	if err := core.Read(c.Core, func(*state.State) error { return c.registry.CheckReadable(&cor) }); err != nil {
 		return cor, err
 	}
 	if err := cmp.Or(c.CheckLists(&cor), c.checkKeys(&cor)); err != nil {

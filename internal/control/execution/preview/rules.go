@@ -1,11 +1,8 @@
 package preview
 
 import (
-	"slices"
-
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/state"
 	"andon/internal/domain/execution/ready"
 )
 
@@ -16,14 +13,5 @@ func (c *Service) describeRules(cor *correction.Correction, m *Merged) *api.Rule
 	if cor.Params.Ready == nil || ready.ListOwnArguments(f) != nil || m.Recorded == 0 {
 		return nil
 	}
-	v := &api.RulePreview{Action: f.Action, Checked: m.rules.Checked, Matched: m.rules.Matched, Unchecked: m.rules.Unchecked, Rules: m.rules.Rules}
-	c.View(func(*state.State) {
-		for _, record := range m.records {
-			p := c.registry.Points[record.Name]
-			if p != nil && record.Requests > 0 && !slices.Contains(p.Features, correction.NeedsReady) {
-				v.OlderGateways = append(v.OlderGateways, record.Name)
-			}
-		}
-	})
-	return v
+	return &api.RulePreview{Action: f.Action, Checked: m.rules.Checked, Matched: m.rules.Matched, Unchecked: m.rules.Unchecked, Rules: m.rules.Rules}
 }

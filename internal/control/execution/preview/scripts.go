@@ -27,10 +27,6 @@ const (
 	scriptsTick  = 250 * time.Millisecond
 	scriptsEvery = 5 * time.Second
 
-	// An older gateway needs a whole preview for each correction, so it is asked less often and about only a few at a time.
-	olderScriptsEvery = time.Minute
-	maxOlderPreviews  = 10
-
 	// scriptsWithin is how long a missing answer makes the verdict pending.
 	scriptsWithin = 30 * time.Second
 )
@@ -39,17 +35,10 @@ const unhookedText = "Agents in this correction's scope recently offered the too
 	"Andon ends a script that names a disabled tool, but a script can compute the name. " +
 	"To close the gap, set gateway.hooks.agents and install Andon's hooks in Codex."
 
-func describeOlder(gateway string) string {
-	return "Gateway " + gateway + " runs an older version of Andon that does not read scripts, and requests in this correction's scope " +
-		"offered the tool exec there. A script can still call the disabled tools. Upgrade the gateway."
-}
-
 // scriptFinding is what gateways have said about the scripts in one correction's scope.
 type scriptFinding struct {
 	isUnhooked bool
-	isComplete bool     // all gateways that read scripts have answered once
-	older      []string // the gateways that do not read scripts, and have recorded a request that offered them
-	olderAt    time.Time
+	isComplete bool            // all gateways have answered once
 	uses       []order.ToolUse // see tooluses.go
 }
 
@@ -87,18 +76,12 @@ func (f *scriptFindings) forgetEnded(s *state.State) {
 // AddScriptDoubts adds the reasons why a script or an agent may still use what a correction disables. The caller holds
 // the core's lock.
 func (c *Service) AddScriptDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*registry.Point) {
-	addOlderToolDoubts(found, &r.Correction, enforcing)
 	if c.Cfg.Bus == nil || len(enforcing) == 0 || !c.needsFinding(&r.Correction) {
 		return
 	}
 	finding, isAsked := c.scripts.get(r.ID)
 	for _, doubt := range c.listUseDoubts(s, &r.Correction, finding.uses) {
 		found.Add(doubt.Code, doubt.Text, doubt.Action)
-	}
-	for _, p := range enforcing {
-		if slices.Contains(finding.older, p.Gateway) && !p.ReadsScripts() {
-			found.Add(api.DoubtOlderGateway, describeOlder(p.Gateway), words.ListGateways.With())
-		}
 	}
 	switch {
 	case finding.isUnhooked:
@@ -123,9 +106,6 @@ func (c *Service) WarnOfScripts(ctx context.Context, cor *correction.Correction,
 	finding := c.checkScripts(ctx, []*correction.Correction{&asked})[0]
 	if finding.isUnhooked {
 		out = append(out, api.Warning{Code: string(api.DoubtUnhookedScripts), Field: "params.disable", Detail: unhookedText})
-	}
-	for _, gateway := range finding.older {
-		out = append(out, api.Warning{Code: "unread_scripts", Field: "params.disable", Detail: describeOlder(gateway)})
 	}
 	for _, doubt := range core.Read(c.Core, func(s *state.State) []api.Doubt { return c.listUseDoubts(s, &asked, finding.uses) }) {
 		out = append(out, api.Warning{Code: string(doubt.Code), Field: "params.disable", Detail: doubt.Text})
@@ -190,13 +170,11 @@ func (c *Service) listDueCorrections(s *state.State, all bool) (due []*correctio
 // checkScripts asks the gateways about corrections, and keeps the findings of those that have an ID. Only an answer
 // ends a doubt, so a gateway that is silent or has left cannot make a correction look verified.
 func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Correction) []scriptFinding {
-	current, older := c.splitByScripts()
-	answered, isComplete := c.findUnhooked(ctx, corrections, current)
+	answered, isComplete := c.findUnhooked(ctx, corrections, c.listEnforcingGateways())
 	findings := make([]scriptFinding, len(corrections))
 	mayEnd := isComplete && !c.hasLostRecentRecords()
-	previews := 0
 	for i, cor := range corrections {
-		finding, isAsked := c.scripts.get(cor.ID)
+		finding, _ := c.scripts.get(cor.ID)
 		isOpen := cor.IsOpenToScripts()
 		finding.isUnhooked = isOpen && answered[i].isUnhooked || finding.isUnhooked && !mayEnd
 		if mayEnd {
@@ -204,14 +182,7 @@ func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Co
 		}
 		finding.uses = slicesx.AppendUnique(slices.Clone(finding.uses), answered[i].uses...)
 		finding.isComplete = finding.isComplete || isComplete
-		isOlderDue := previews < maxOlderPreviews && time.Since(finding.olderAt) >= olderScriptsEvery
-		isApplied := cor.ID != "" // A list of proposals would otherwise need one more preview for each.
-		if len(older) > 0 && isOpen && isApplied && (isOlderDue || !isAsked) {
-			previews++
-			finding.older = c.findOlderWithScripts(ctx, cor, older, finding.older)
-			finding.olderAt = time.Now()
-		}
-		if isApplied {
+		if cor.ID != "" {
 			c.scripts.put(cor.ID, finding)
 		}
 		findings[i] = finding

@@ -15,21 +15,16 @@ import (
 // scriptsTime is how long gateways have to answer a question about scripts. A command may be waiting.
 const scriptsTime = time.Second
 
-// splitByScripts returns the live gateways that read scripts, and the older ones. It leaves out those that only observe,
-// because their hooks refuse nothing.
-func (c *Service) splitByScripts() (current, older []string) {
-	c.View(func(s *state.State) {
+// listEnforcingGateways returns the live gateways without those that only observe, whose hooks refuse nothing.
+func (c *Service) listEnforcingGateways() (names []string) {
+	c.View(func(*state.State) {
 		for _, p := range c.registry.Live() {
-			switch {
-			case c.fleet.Abilities(s, p).Observes:
-			case p.ReadsScripts():
-				current = append(current, p.Gateway)
-			default:
-				older = append(older, p.Gateway)
+			if !p.Observes {
+				names = append(names, p.Gateway)
 			}
 		}
 	})
-	return current, older
+	return names
 }
 
 // findUnhooked reports for each correction whether a session in its scope runs scripts without hooks, and how agents
@@ -39,7 +34,7 @@ func (c *Service) findUnhooked(ctx context.Context, corrections []*correction.Co
 	for batch := range slices.Chunk(corrections, order.MaxScriptCorrections) {
 		question := &order.ScriptsAsk{}
 		for _, cor := range batch {
-			data, err := encodeQuestion(c.simplify(newScriptQuestion(cor)))
+			data, err := c.encodeQuestion(newScriptQuestion(cor))
 			if err != nil {
 				return make([]scriptFinding, len(corrections)), false
 			}
@@ -73,8 +68,7 @@ func (c *Service) askAboutScripts(ctx context.Context, question *order.ScriptsAs
 	if len(gateways) == 0 {
 		return nil, true
 	}
-	// Older gateways hear the question too, and take it for a search. The empty export makes that cost them nothing.
-	body := &order.RequestsAsk{Scripts: question, Export: map[string]order.ExportPlace{"": {}}}
+	body := &order.RequestsAsk{Scripts: question}
 	ask := registry.Question{Subject: order.SubjectRequests, Body: body, Within: scriptsTime, Only: gateways}
 	replies, err := registry.Ask[order.Requests](ctx, c.registry, ask, nil)
 	for _, reply := range replies.All {
@@ -95,34 +89,4 @@ func mergeHooked(answers []*order.Scripts) (hooked []uint64) {
 		}
 	}
 	return hooked
-}
-
-// findOlderWithScripts returns those of the older gateways that have recorded a request in a correction's scope that
-// offered the script tool. A gateway that was found before stays in the result until it answers.
-func (c *Service) findOlderWithScripts(ctx context.Context, cor *correction.Correction, older, before []string) []string {
-	questions, err := c.listQuestions(newScriptQuestion(cor))
-	if err != nil {
-		return before
-	}
-	offered := map[string]bool{}
-	for _, name := range before {
-		offered[name] = true
-	}
-	for _, q := range questions {
-		asked := slices.DeleteFunc(slices.Clone(older), func(name string) bool { return q.gateways[name].Name == "" })
-		if len(asked) == 0 {
-			continue
-		}
-		ask := registry.Question{Subject: order.SubjectLive, Body: q.data, Within: scriptsTime, Only: asked}
-		replies, err := registry.Ask[order.Preview](ctx, c.registry, ask, nil)
-		if err != nil {
-			return before
-		}
-		for _, p := range replies.All {
-			offered[p.Gateway] = p.Requests+p.LiveStreams > 0
-		}
-	}
-	found := slices.DeleteFunc(slices.Clone(older), func(name string) bool { return !offered[name] })
-	slices.Sort(found)
-	return found
 }

@@ -12,16 +12,11 @@ import (
 
 const detectorField = "params.filter.detector"
 
-// knowsSessionFilters is false for a gateway that enforces a substitute instead.
-func knowsSessionFilters(p *registry.Point) bool {
-	return slices.Contains(p.Features, correction.NeedsSessionFilter)
-}
-
 // checkReviewer returns an error if gateways have a session filter's detector, but none can review sessions with it.
 func checkReviewer(name string, live []*registry.Point) error {
 	var reviewers []string
 	isConfigured := false
-	for _, p := range slicesx.Filter(live, knowsSessionFilters) {
+	for _, p := range live {
 		reviewers = append(reviewers, p.Reviewers...)
 		isConfigured = isConfigured || p.HasDetector(name)
 	}
@@ -38,7 +33,7 @@ func checkReviewer(name string, live []*registry.Point) error {
 // warnOfMissingReviewer names the gateways on which every review of a session filter fails.
 func warnOfMissingReviewer(f *correction.Filter, live []*registry.Point) []api.Warning {
 	names := gatewaysWithout(live, func(p *registry.Point) bool {
-		return !knowsSessionFilters(p) || slices.Contains(p.Reviewers, f.Detector)
+		return slices.Contains(p.Reviewers, f.Detector)
 	})
 	if names == "" {
 		return nil

@@ -13,22 +13,18 @@ import (
 )
 
 // Several previews each of several corrections without the others. brief leaves out the dependants.
-// Gateways get one question for all, unless one of them runs an earlier release.
+// Gateways get one question for all, unless they are too many.
 func (c *Service) Several(ctx context.Context, all []correction.Correction, brief bool) ([]api.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*Time)
 	defer cancel()
 	together := len(all) <= order.MaxPreviews
-	questions := make([]question, len(all))
+	questions := make([][]byte, len(all))
 	for i := range all {
-		forms, err := c.listQuestions(&all[i])
+		var err error
+		questions[i], err = c.encodeQuestion(&all[i])
 		if err != nil {
 			return nil, err
 		}
-		if len(forms) != 1 || forms[0].lacksPreviews {
-			together = false
-			break
-		}
-		questions[i] = forms[0]
 	}
 	asking, cancelAsking := context.WithTimeout(ctx, Time) // for ClickHouse and the gateways together
 	defer cancelAsking()
@@ -39,13 +35,13 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 		return err
 	}
 	if together {
-		answers, err := c.askTogether(asking, questions, order.PreviewsAsk{Brief: brief}, nil, stored.split)
+		answers, err := c.askTogether(asking, questions, order.PreviewsAsk{Brief: brief}, stored.split)
 		if err != nil {
 			return nil, err
 		}
 		count = func(i int) error {
 			counts[i].stored = stored.pick(i)
-			counts[i].addAnswers(&questions[i], &all[i], pickPreviews(answers, i))
+			counts[i].addAnswers(pickPreviews(answers, i))
 			counts[i].addStored()
 			return nil
 		}
@@ -70,14 +66,14 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 }
 
 // askTogether asks the gateways about all corrections in one question.
-func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string, split *registry.Split) (registry.Answers[order.Previews], error) {
+func (c *Service) askTogether(ctx context.Context, all [][]byte, body order.PreviewsAsk, split *registry.Split) (registry.Answers[order.Previews], error) {
 	if split != nil {
 		body.Cutoffs = split.Cutoffs
 	}
 	for _, one := range all {
-		body.Corrections = append(body.Corrections, one.data)
+		body.Corrections = append(body.Corrections, one)
 	}
-	ask := registry.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.registry.FindKeptPeriod(), Skip: skip, Split: split}
+	ask := registry.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.registry.FindKeptPeriod(), Split: split}
 	return registry.Ask(ctx, c.registry, ask, func(_ string, a *order.Previews) registry.Extent {
 		if p := cmp.Or(a.Previews...); p != nil {
 			return registry.Extent{Since: cmp.Or(p.KeptSince, p.Since)}

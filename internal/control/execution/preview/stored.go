@@ -59,7 +59,7 @@ func (c *Service) readStoredRange(ctx context.Context, all []correction.Correcti
 	texts := make([][]byte, len(all))
 	for i := range all {
 		var err error
-		texts[i], err = encodeQuestion(c.simplify(&all[i]))
+		texts[i], err = c.encodeQuestion(&all[i])
 		if err != nil {
 			return storedPart{} // Asking the gateways fails with the same error.
 		}

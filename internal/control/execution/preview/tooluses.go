@@ -1,15 +1,12 @@
 package preview
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/commandline"
@@ -144,68 +141,4 @@ func suggestDisabling(cor correction.Correction, tools []string) *api.Action {
 		return nil
 	}
 	return action
-}
-
-// addOlderToolDoubts adds a doubt for each gateway that lets through tools which a correction disables, because its
-// release does not know their names.
-func addOlderToolDoubts(found *fleet.Findings, cor *correction.Correction, enforcing []*registry.Point) {
-	if !cor.Params.Disables() || cor.Mode == correction.Shadow {
-		return
-	}
-	for _, p := range enforcing {
-		lack := describeUnknownRoutes(cor, p)
-		if !slices.Contains(p.Features, order.FeatureAgentTools) {
-			lack = cmp.Or(describeUnknownTools(cor, p), describeUnseenSearches(cor, p), lack)
-		}
-		if lack != "" {
-			text := "Gateway " + p.Gateway + " runs an older version of Andon that " + lack + ". Upgrade the gateway."
-			found.Add(api.DoubtOlderGateway, text, words.ListGateways.With())
-		}
-	}
-}
-
-// describeUnknownTools says which of a correction's tools an older gateway does not know, as words that follow "that".
-func describeUnknownTools(cor *correction.Correction, p *registry.Point) string {
-	standIn, _ := correction.StandIn(cor, p.Features)
-	if slices.Contains(standIn.Params.Disable, "tools") {
-		return ""
-	}
-	for _, feature := range cor.Params.Disable {
-		for _, tool := range agenttool.Find(feature).Added {
-			if !slices.Contains(standIn.ToolPatterns(), tool) {
-				return "does not know all the tools that agents have for " + feature + ", such as " + tool
-			}
-		}
-	}
-	if slices.ContainsFunc(cor.Params.DisablePrefixes, isServerPrefix) {
-		return "misses the tools of an MCP server if a plugin or another agent gives them another prefix"
-	}
-	return ""
-}
-
-// describeUnknownRoutes says which ways to a disabled MCP server an older gateway leaves open, as words that follow "that".
-func describeUnknownRoutes(cor *correction.Correction, p *registry.Point) string {
-	if slices.Contains(p.Features, correction.NeedsMCPServers) || !slices.ContainsFunc(cor.Params.DisablePrefixes, isServerPrefix) {
-		return ""
-	}
-	standIn, _ := correction.StandIn(cor, p.Features)
-	servers := cor.ListMCPServers()
-	hasNoSubstitute := func(server string) bool { return !slices.Contains(standIn.Tools(), server) }
-	switch {
-	case slices.Contains(standIn.Params.Disable, "tools"):
-		return ""
-	case len(servers) == 0:
-		return "misses the names that opencode gives to MCP tools"
-	case slices.ContainsFunc(servers, hasNoSubstitute): // An earlier release has created the correction.
-		return "lets providers call a disabled MCP server, lets agents read its resources, and misses the names that opencode gives to its tools"
-	}
-	return "lets agents read the resources of a disabled MCP server, and misses the names that opencode gives to its tools"
-}
-
-func describeUnseenSearches(cor *correction.Correction, p *registry.Point) string {
-	isAgentHook := func(e order.Endpoint) bool { return e.Type == order.EndpointAgentHooks && !e.Precheck }
-	if disablesHostedSearch(cor) && slices.ContainsFunc(p.Endpoints, isAgentHook) {
-		return "does not report whether Codex can search without asking its hook"
-	}
-	return ""
 }

@@ -20,7 +20,6 @@ import (
 	"andon/internal/lib/sensitive"
 	"andon/internal/lib/slicesx"
 	"andon/order"
-	"andon/playbook"
 )
 
 // Warnings returns what may be a mistake in a valid correction, by the list of use cases
@@ -78,13 +77,9 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		if len(live) == 0 {
 			return out // no gateway to ask
 		}
-		needing.Needs = c.fleet.NeedsLocked(s, cor)
-		c.fleet.SetSpendSubstitute(&needing)
-		out = append(out, c.fleet.StandInWarnings(needing.WithListed(s.ListsPseudonyms))...)
 		out = append(out, c.fleet.PseudonymWarnings(s, cor)...)
 		slices.SortFunc(live, func(a, b *registry.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 		out = append(out, untold(s, cor, live)...)
-		out = append(out, featureWarnings(cor, live)...)
 		out = append(out, priceWarnings(cor, live)...)
 		out = append(out, optionWarnings(cor, live)...)
 		out = append(out, c.detectorWarnings(&cor.Params, live)...)
@@ -267,20 +262,6 @@ func gatewaysWithout(live []*registry.Point, has func(*registry.Point) bool) str
 	return strings.Join(names, ", ")
 }
 
-// featureWarnings names the gateways that cannot enforce a correction.
-func featureWarnings(cor *correction.Correction, live []*registry.Point) []api.Warning {
-	features := playbook.Needs(cor)
-	needs := features[len(features)-1]             // the most specific one
-	if needs == "" || cor.Params.Instruct != nil { // An instruction has a substitute.
-		return nil
-	}
-	names := gatewaysWithout(live, func(pt *registry.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
-	if names == "" {
-		return nil
-	}
-	return []api.Warning{warn("not_enforced", "kind", "This correction is not enforced on %s, which lacks support for %s. Update the gateway.", names, needs)}
-}
-
 // detectorWarnings says where a filter or an inferred use cannot work as it is written.
 func (c *Service) detectorWarnings(p *correction.Params, live []*registry.Point) (out []api.Warning) {
 	if p.Filter.ReviewsSessions() {
@@ -337,7 +318,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	}
 	return core.Read(c.Core, func(*state.State) error {
 		if f := cor.Params.Filter; f.NamesBuiltin() {
-			if !c.fleet.UsesBuiltin(f) && slices.Contains(correction.NeedsOf(cor), correction.NeedsBuiltin) {
+			if !c.fleet.UsesBuiltin(f) && f.RequiresBuiltin() {
 				return api.BadField(field, "A gateway has a classifier named "+name+", which cannot redact or check only a part of a response. Rename it in gateway.detectors to use the built-in detector.")
 			}
 			return nil
@@ -389,7 +370,7 @@ func describeAwaitedGateways(live []*registry.Point, wanted string) string {
 func checkPatterns(cor *correction.Correction, now time.Time) error {
 	params := cor.Params
 	ready.Complete(&params)
-	f := params.Filter
+	f := ready.Expand(&params)
 	if f == nil || f.Detector != correction.DetectorPatterns || cor.Validate(now) != nil {
 		return nil // Check reports other errors
 	}

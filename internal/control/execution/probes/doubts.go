@@ -2,7 +2,6 @@ package probes
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -103,11 +102,6 @@ func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *stat
 		return
 	}
 	if c.fleet.HasActed(p, r) || found.CountIfOmitted(api.DoubtNotProbed) {
-		return
-	}
-	if errors.Is(unprobeable, ErrTooOld) {
-		// Another probe would not help. Without an action, all corrections share this doubt, so it is printed once.
-		found.Add(api.DoubtNotProbed, "Andon cannot verify corrections on "+p.Gateway+", because "+ErrTooOld.Error()+". Upgrade the gateway.", nil)
 		return
 	}
 	var why string

@@ -132,7 +132,7 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 	defer cancel()
 	began := time.Now()
 	answer, err := r.fetchAnswer(sending, request)
-	hasTimedOut := sending.Err() != nil || answer.Error == call.Cause(context.DeadlineExceeded) // An older gateway waits only a minute.
+	hasTimedOut := sending.Err() != nil || answer.Error == call.Cause(context.DeadlineExceeded)
 	switch {
 	case err != nil:
 		return ModelReply{}, err

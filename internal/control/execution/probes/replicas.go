@@ -35,7 +35,7 @@ type processRecord struct {
 
 // nameReplicaSet returns a name that pods share if they have the same release and settings.
 func nameReplicaSet(p *registry.Point) string {
-	return fmt.Sprintf("%s %s %s %v %v %+v", p.Group, p.Version, p.PseudonymKey(), p.Features, p.Unpriced, targetOf(p).Knows)
+	return fmt.Sprintf("%s %s %s %d %v %v %+v", p.Group, p.Version, p.PseudonymKey(), p.Protocol, p.Detectors, p.Unpriced, targetOf(p).Knows)
 }
 
 // noteForReplicas records what a result says about a pod's process and about its replicas. The caller holds both locks.

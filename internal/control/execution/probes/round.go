@@ -10,7 +10,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
-	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
@@ -65,7 +64,7 @@ func (c *Service) waitsFor(s *state.State, p *registry.Point, r *state.Record) s
 	if p.Revision < r.Revision || p.Diverged {
 		return "the gateway has not confirmed that it received the correction"
 	}
-	if _, why := p.ListWithheldStages(r); why != "" && p.KnowsStages() { // Probes expect no stages of an older gateway.
+	if _, why := p.ListWithheldStages(r); why != "" {
 		return "the gateway " + why
 	}
 	return c.fleet.Awaits(s, p, &r.Correction)
@@ -73,12 +72,7 @@ func (c *Service) waitsFor(s *state.State, p *registry.Point, r *state.Record) s
 
 func targetOf(p *registry.Point) target {
 	t := target{name: p.Gateway, boot: p.Boot(),
-		Gateway: probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}}
-	t.ReadsScripts = p.ReadsScripts()
-	t.LacksCopilot = p.LacksCopilotHook()
-	t.UnknownFailovers = effect.ListUnknownFailovers(p.Features)
-	t.LacksAgentTools = !slices.Contains(p.Features, order.FeatureAgentTools)
-	t.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
+		Gateway: probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, Detectors: p.Detectors}}
 	if k := p.Knows; k != nil {
 		t.Knows = order.Knows{Identity: k.Identity, Countries: k.Countries, Surface: k.Surface}
 	}

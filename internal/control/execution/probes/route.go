@@ -26,7 +26,6 @@ import (
 
 // Errors of Route.
 var (
-	ErrTooOld      = errors.New("the gateway's version of Andon is too old for test requests")
 	ErrObserves    = errors.New("the gateway is in observe mode, so it enforces nothing")
 	ErrUnreachable = errors.New("the gateway is not connected to the control plane")
 )
@@ -118,12 +117,10 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 // probeable returns why a gateway gets no probes; nil if it does. p may be nil. The caller holds mu.
 func (c *Service) probeable(p *registry.Point) error {
 	switch {
-	case p == nil || p.Seen.IsZero() || !c.Cfg.Now().Before(p.Lease) || c.Cfg.Bus == nil:
+	case p == nil || p.Probing == nil || !c.Cfg.Now().Before(p.Lease) || c.Cfg.Bus == nil:
 		return ErrUnreachable
 	case p.Observes:
 		return ErrObserves
-	case p.Probing == nil:
-		return ErrTooOld
 	}
 	return nil
 }

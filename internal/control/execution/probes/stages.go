@@ -11,8 +11,8 @@ import (
 
 // Fit says whether probes show that corrections act as their current revisions say: callers whom a stage has
 // given back are served, and the others in scope are restricted. It is "no" if a verdict has failed, "yes" if
-// all are effective, and else "unknown". Gateways that are too old for the stage restrict its callers, and those that
-// observe restrict nobody, so both count only if a verdict fails there. The caller holds the core's lock.
+// all are effective, and else "unknown". Gateways that observe restrict nobody, so they count
+// only if a verdict fails there. The caller holds the core's lock.
 func (c *Service) Fit(s *state.State, ids ...string) (holds, why string) {
 	if c.Cfg.Probes.Every == 0 {
 		return "unknown", "test requests are turned off (control.probes.every is 0)"
@@ -27,7 +27,7 @@ func (c *Service) Fit(s *state.State, ids ...string) (holds, why string) {
 			points, _ := c.points(s, r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
 				gateway := c.registry.Points[p.Name]
-				return !verdict.Failed(p.State) && (gateway.IsTooOldForStage(r) || gateway.Observes)
+				return !verdict.Failed(p.State) && gateway.Observes
 			})
 			for i := range points {
 				if p := &points[i]; p.State == verdict.Unknown && slices.Contains(ids, p.HiddenBy) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -198,11 +197,8 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 			return silent, err.Error()
 		}
 		for _, p := range c.registry.Ordered() {
-			switch {
-			case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
+			if p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease) {
 				return silent, "not all gateways have reported since the control plane started"
-			case err != nil && p.Probing == nil && p.Boot() != "" && strings.HasPrefix(other.RequestID, p.Boot()):
-				return silent, p.Gateway + " responds at this address, but " + ErrTooOld.Error()
 			}
 		}
 		if err != nil {

@@ -8,7 +8,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -33,16 +32,15 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 	isOpen := func(way route) bool {
 		return !slices.Contains(leaking, way) && len(c.listCoveringLocked(s, r, way)) == 0
 	}
-	c.addUncheckedDoubtsLocked(s, found, r, isOpen)
 	for _, way := range c.listUnconfiguredLocked(r) {
 		if !c.hasReadSignals {
 			found.MarkPending()
 		}
-		code, why := c.explainUnnamedLocked(way, enforcing)
+		why := c.explainUnnamedLocked(way, enforcing)
 		if why != "" && isOpen(way) {
 			text := "Andon cannot tell whether requests for " + c.describeRoute(way) + " get the stopped version, because " + why +
 				". To be certain, stop " + c.describeRoute(way) + ", or pin it to another version."
-			c.addDoubt(s, found, r, code, text, way)
+			c.addDoubt(s, found, r, api.DoubtEndpointGap, text, way)
 		}
 	}
 }
@@ -57,32 +55,7 @@ func (c *Service) addLeakDoubt(s *state.State, found *fleet.Findings, r *state.R
 	way := routeOf(leak.LeakKey)
 	text := "A restricted caller has got a response from " + leak.Responder + " by asking for " + c.describeRoute(way) +
 		" on " + words.And(leak.Gateways) + ", most recently at " + leak.EndedAt.Format("15:04 UTC") + "."
-	isOlder := func(gateway string) bool {
-		p := c.registry.Points[gateway]
-		return p != nil && !p.ChecksResponses()
-	}
-	if slices.ContainsFunc(leak.Gateways, isOlder) {
-		text += " A gateway of release 0.6 or earlier does not check responses."
-	}
 	c.addDoubt(s, found, r, api.DoubtStoppedModelServed, text+" Stop "+c.describeRoute(way)+" too, so that these requests are not sent.", way)
-}
-
-// addUncheckedDoubtsLocked adds a doubt for each route that has led to a stopped model, if an older gateway serves it.
-// This warns before the first leak, and of callers about whom records say too little.
-func (c *Service) addUncheckedDoubtsLocked(s *state.State, found *fleet.Findings, r *state.Record, isOpen func(route) bool) {
-	older := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return !p.ChecksResponses() && !p.Observes })
-	if len(older) == 0 {
-		return
-	}
-	answers := slices.CompactFunc(c.listStoppedAnswersLocked(r), func(a, b answer) bool { return a.route == b.route })
-	for _, a := range answers {
-		p := slicesx.Find(older, func(p *registry.Point) bool { return slices.Contains(p.Models, a.model) })
-		if p != nil && isOpen(a.route) {
-			text := "Requests for " + c.describeRoute(a.route) + " have been answered by " + api.Short(a.name) + ", and gateway " + p.Gateway +
-				" runs an older version of Andon that lets such responses pass. Upgrade the gateway, or stop " + c.describeRoute(a.route) + " too."
-			c.addDoubt(s, found, r, api.DoubtOlderGateway, text, a.route)
-		}
-	}
 }
 
 // listUnconfiguredLocked returns the models that may be answered by a stopped snapshot which their configuration lacks.
@@ -107,24 +80,15 @@ func (c *Service) listUnconfiguredLocked(stop *state.Record) (ways []route) {
 }
 
 // explainUnnamedLocked returns why some of a route's records have no name, or "" if nothing suggests that.
-func (c *Service) explainUnnamedLocked(way route, enforcing []*registry.Point) (code api.DoubtCode, why string) {
+func (c *Service) explainUnnamedLocked(way route, enforcing []*registry.Point) string {
 	isGuardrail := func(e order.Endpoint) bool { return e.Type == order.EndpointGuardrail && !e.Precheck }
 	for _, p := range enforcing {
-		switch {
-		case !slices.Contains(p.Models, way.model):
-		case !recordsNames(p):
-			return api.DoubtOlderGateway, "gateway " + p.Gateway + " runs an older version of Andon that does not record which model has responded"
-		case slices.ContainsFunc(p.Endpoints, isGuardrail):
-			return api.DoubtEndpointGap, "LiteLLM does not tell gateway " + p.Gateway + " which model has responded"
+		if slices.Contains(p.Models, way.model) && slices.ContainsFunc(p.Endpoints, isGuardrail) {
+			return "LiteLLM does not tell gateway " + p.Gateway + " which model has responded"
 		}
 	}
 	if _, isUnnamed := c.answered[answer{route: way}]; isUnnamed {
-		return api.DoubtEndpointGap, "some of their responses in the last hour have no recorded model name"
+		return "some of their responses in the last hour have no recorded model name"
 	}
-	return "", ""
-}
-
-// recordsNames reports whether a gateway records the names in responses. That came with the feature in release 0.5.
-func recordsNames(p *registry.Point) bool {
-	return slices.Contains(p.Features, order.FeatureAgentTools)
+	return ""
 }

@@ -130,27 +130,6 @@ func (j *job) addTotalsLocked(s *state.State, totals []total) {
 	}
 }
 
-// addSampledLeadsLocked adds leads for the gateways of release 0.5, whose totals name no versions. Their samples show
-// which names to search for.
-func (j *job) addSampledLeadsLocked(s *state.State) {
-	var gateways []string
-	for _, p := range j.registry.Live() {
-		if recordsNames(p) && !slices.Contains(p.Features, order.FeatureResults) {
-			gateways = append(gateways, p.Gateway)
-		}
-	}
-	if len(gateways) == 0 {
-		return
-	}
-	now := j.Cfg.Now()
-	for _, stop := range j.listWatched(s) {
-		since := timex.Later(stop.Changed, now.Add(-signalsFrom))
-		for _, a := range j.listStoppedAnswersLocked(stop) {
-			j.addLead(leadKey{answer: a}, lead{gateways: gateways, since: since, until: now})
-		}
-	}
-}
-
 // addLead adds a lead, or widens the one with the same key.
 func (j *job) addLead(key leadKey, added lead) {
 	l := j.leads[key]
@@ -228,7 +207,7 @@ func (j *job) searchRecords(ctx context.Context, key leadKey, l *lead) (unanswer
 // askForRecords asks some gateways, or all if the list is nil. The caller holds no lock.
 func (c *Service) askForRecords(ctx context.Context, question order.RequestsAsk, gateways []string) registry.Answers[order.Requests] {
 	c.Priority.Yield(ctx)
-	q := registry.Question{Subject: order.SubjectRequests, Body: question, Within: answerWithin, Needs: registry.KnowsRequests, Only: gateways}
+	q := registry.Question{Subject: order.SubjectRequests, Body: question, Within: answerWithin, Only: gateways}
 	answers, err := registry.Ask[order.Requests](ctx, c.registry, q, nil)
 	if err != nil && c.Complaints.First("records of stopped models") {
 		c.Log.Warn("cannot ask gateways for the responses of a stopped model", "error", err)

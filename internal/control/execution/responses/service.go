@@ -1,5 +1,5 @@
 // Package responses finds out what providers' responses show about stops. A provider can answer one name with another
-// model. Gateways withhold such a response if it names a stopped model, but an older gateway does not, and none can
+// model. Gateways withhold such a response if it names a stopped model, but they cannot
 // check a very large response. A response that reaches a restricted caller in this way is a leak.
 //
 // The gateways' totals say which callers have got which names. If a stop would have refused one of them, the package
@@ -102,7 +102,6 @@ func (j *job) runRound(ctx context.Context) {
 		j.readSignals(ctx)
 		if time.Since(j.polled) >= pollEvery {
 			j.polled = time.Now()
-			j.view(j.addSampledLeadsLocked)
 			j.countWithheld(ctx)
 		}
 		j.followLeads(ctx)

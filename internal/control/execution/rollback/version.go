@@ -73,11 +73,7 @@ type versionTest struct {
 // prepareTest decides how gateways can ask for a version. The caller holds mu.
 func (c *Service) prepareTest(s *state.State, model, version string) (versionTest, error) {
 	test := versionTest{Model: model, Version: version, names: []string{version}}
-	var tooOld []string
 	for _, gateway := range c.registry.Live() {
-		if !slices.Contains(gateway.Features, correction.NeedsObservedPin) {
-			tooOld = append(tooOld, gateway.Gateway)
-		}
 		if !slices.Contains(gateway.Models, model) {
 			continue
 		}
@@ -94,14 +90,6 @@ func (c *Service) prepareTest(s *state.State, model, version string) (versionTes
 			}
 		}
 		test.Observed = test.Observed || !isListed
-	}
-	if test.Observed && len(tooOld) > 0 {
-		slices.Sort(tooOld)
-		return test, refuse("These gateways are too old to pin a version that is not in their configuration: "+words.Few(tooOld, maxNamed)+".",
-			`Update them. Or list the version under "versions", reload, and run: `+words.Pin.With(model, version).Command())
-	}
-	if test.Observed {
-		test.Needs = correction.NeedsObservedPin
 	}
 	for _, r := range s.Unended {
 		if r.Params.Pin != "" { // The new pin takes precedence.

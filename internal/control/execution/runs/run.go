@@ -93,7 +93,7 @@ func (c *Service) enforcers() []playbook.Point {
 	return core.Read(c.Core, func(*state.State) []playbook.Point {
 		var out []playbook.Point
 		for _, pt := range c.registry.Live() {
-			out = append(out, playbook.Point{Name: pt.Gateway, Models: pt.Models, Features: pt.Features, Detectors: pt.Detectors, Versions: pt.Versions})
+			out = append(out, playbook.Point{Name: pt.Gateway, Models: pt.Models, IsUnheard: pt.Seen.IsZero(), Detectors: pt.Detectors, Versions: pt.Versions})
 		}
 		slices.SortFunc(out, func(a, b playbook.Point) int { return strings.Compare(a.Name, b.Name) })
 		return out

@@ -16,7 +16,6 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
-	"andon/order"
 )
 
 // findTop returns the session at the top of a session's first parents, or else the session itself. A gateway knows
@@ -93,11 +92,6 @@ func (c *Service) addCases(op *state.Operator, list *api.AgentList) {
 }
 
 func opensCases(cfg *core.Config, s *state.State) bool {
-	for _, p := range s.Points {
-		if !slices.Contains(p.Features, order.FeatureAgentSignals) {
-			return false
-		}
-	}
 	return len(s.Points) > 0 && !cfg.NoDefaultCases
 }
 

@@ -38,7 +38,7 @@ type node struct {
 type match struct {
 	last     time.Time
 	patterns []string
-	rules    []string // older gateways report none
+	rules    []string
 	app      string
 }
 

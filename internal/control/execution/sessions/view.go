@@ -299,17 +299,6 @@ func (c *Service) unknown(lost int64) (out []string) {
 	if lost > 0 {
 		out = append(out, fmt.Sprintf("Some agent sessions may be missing, because gateways dropped %d session reports from full buffers. Each session is reported again with its next request.", lost))
 	}
-	var older []string
-	c.View(func(s *state.State) {
-		for name, p := range s.Points {
-			if !slices.Contains(p.Features, correction.NeedsSessions) {
-				older = append(older, name)
-			}
-		}
-	})
-	if slices.Sort(older); older != nil {
-		out = append(out, "Agent sessions on "+strings.Join(older, ", ")+" are missing, because older versions of Andon do not report them. Upgrade those gateways.")
-	}
 	return out
 }
 

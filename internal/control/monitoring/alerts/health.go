@@ -12,8 +12,7 @@ import (
 	"andon/internal/lib/words"
 )
 
-// The health of endpoints is stored, so that a restart or a failover cannot make a broken pager look ready. It has
-// its own file, because older releases reject unknown fields in the file of cursors.
+// The health of endpoints is stored, so that a restart or a failover cannot make a broken pager look ready.
 
 const (
 	healthFileName = "alert-health.json"

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -24,7 +23,6 @@ func (c *Service) FetchLines(ctx context.Context, t change.Trace, file string) (
 	if len(file) > order.MaxPromptFile || !utf8.ValidString(file) {
 		return nil, api.BadField("file", fmt.Sprintf("The file must be UTF-8 text of at most %d KiB.", order.MaxPromptFile>>10))
 	}
-	file = strings.TrimPrefix(file, "\ufeff")
 	lines := make([]change.KeyLines, len(t.Keys))
 	mismatches := make([]string, len(t.Keys))
 	failures := make([]error, len(t.Keys))

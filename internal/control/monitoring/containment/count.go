@@ -164,9 +164,8 @@ func (job *countJob) askGateways(ctx context.Context, q order.MatchingAsk, skip 
 	sum.Candidates = make([]order.CandidateCounts, len(q.Candidates))
 	question := registry.Question{
 		Subject: order.SubjectRequests,
-		Body:    &order.RequestsAsk{Matching: &q, Since: q.Recent}, // An older gateway reads only Since.
+		Body:    &order.RequestsAsk{Matching: &q},
 		Within:  answerTime,
-		Needs:   registry.HasFeature(order.FeatureMatching),
 		Period:  registry.Period{Since: q.Recent},
 		Skip:    skip,
 	}

@@ -102,7 +102,7 @@ func (j *outageJob) countFailure(r *signallog.Record, row *sums.Row, data map[st
 		failure.Error = outage.ErrorNoCapacity
 	case "":
 		if failure.Error == "404" || failure.Error == "unreadable" {
-			return // An older gateway does not say whether the model or the caller's path was not found.
+			return // A signal that an early release stored does not say whether the model or the caller's path was not found.
 		}
 		failure.Withdrawn = failure.Error == "410" || failure.Error == "400" || failure.Error == "422"
 	}

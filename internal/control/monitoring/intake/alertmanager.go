@@ -41,7 +41,6 @@ func (c *Service) alertmanagerRoutes() []core.Route {
 	return []core.Route{
 		core.Handle(ops.SendAlertmanager, c.sendAlertmanager),
 		core.Handle(ops.SendPrometheus, c.sendPrometheus),
-		core.Handle(ops.SendPrometheusV1, c.sendPrometheus),
 	}
 }
 

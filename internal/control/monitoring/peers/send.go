@@ -155,7 +155,6 @@ func (out *outgoing) addAdvice(s *state.State, op *state.Operator, id string, h 
 		out.Applied = append(out.Applied, s.Book().Redactions(other.ID).For(h.Peer)...)
 	}
 	out.Contents.Advice = &api.PeerAdvice{Kind: advised.Kind, Params: advised.Params}
-	out.Contents.Advice.Params.Ready = nil // Peers of earlier releases would reject it. The filter has the patterns too.
 	return nil
 }
 

@@ -161,7 +161,6 @@ func (w *search) addSenders(senders []*match) {
 			m.Similar = max(m.Similar, sender.Similar)
 			m.FirstSimilar = pickEarlier(m.FirstSimilar, sender.FirstSimilar)
 			m.LastSimilar = timex.Later(m.LastSimilar, sender.LastSimilar)
-			m.isUncounted = m.isUncounted || sender.isUncounted
 			m.isUndated = m.isUndated || sender.isUndated
 		}
 	}

@@ -39,7 +39,6 @@ func (w *search) summarize(found []*match) *incident.Finding {
 		seen[user] = true
 		if m.Places > 0 {
 			counts.Requests += max(m.Similar, 1)
-			f.AtLeast = f.AtLeast || m.isUncounted
 		} else { // Something other than a prompt links this caller, so any of its requests may be involved.
 			counts.Requests += m.Requests
 			f.AtMost = true

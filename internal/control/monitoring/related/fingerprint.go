@@ -16,21 +16,6 @@ import (
 // unusedFor is how long a fingerprint is kept without a filter, so that a lift can still be reverted.
 const unusedFor = time.Hour
 
-// addPrompts collects the subjects' prompts from one gateway. An older gateway sends only merged marks, which
-// come from flagged requests if it has seen any.
-func (w *search) addPrompts(a *order.Traits) {
-	w.whole = append(w.whole, a.Whole...)
-	flagged := slices.ContainsFunc(a.Callers, func(k order.KnownCaller) bool {
-		return slices.ContainsFunc(k.Traits, func(t order.Trait) bool { return t.Kind == order.TraitFilter })
-	})
-	for _, m := range a.Prompts {
-		if len(a.Callers) > 0 {
-			k := &a.Callers[0]
-			w.whole = append(w.whole, order.Prompt{Marks: m, App: order.CallerRef{Org: k.Org, Key: k.Key}, At: k.Last.UnixMilli(), Flagged: flagged})
-		}
-	}
-}
-
 // removeTemplates sets the marks to compare, learning the templates from the traffic of all gateways.
 func (w *search) removeTemplates() (err error) {
 	w.distinct, _ = likeness.RemoveTemplates(w.whole, func(q *order.SampleAsk) (sample []order.Prompt) {

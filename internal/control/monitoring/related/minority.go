@@ -37,8 +37,7 @@ func (w *search) examineSenders(text *commonText) (*api.CommonText, error) {
 	return view, nil
 }
 
-// listSendersAndUsers returns the senders of a text, and the other recent users of an application. An older gateway
-// lists only senders, which can only make the text look more like a template.
+// listSendersAndUsers returns the senders of a text, and the other recent users of an application.
 func (w *search) listSendersAndUsers(text *commonText, app order.CallerRef) (map[uint64]*match, error) {
 	other := w.newPromptSearch()
 	other.since = time.Time{}
@@ -70,13 +69,10 @@ func countUsersOf(app order.CallerRef, callers map[uint64]*match) (senders, user
 func isMostlyAnonymous(callers map[uint64]*match) bool {
 	var anonymous, named int64
 	for _, m := range callers {
-		switch {
-		case m.User != "":
-			named += m.Similar
-		case m.isUncounted:
-			anonymous += m.Requests
-		default:
+		if m.User == "" {
 			anonymous += m.Similar
+		} else {
+			named += m.Similar
 		}
 	}
 	return anonymous > named

@@ -154,7 +154,7 @@ func (p *promptFilter) fetchPrompts(q order.TraitsAsk) error {
 	q.Whole = true
 	q.Secrets = true
 	return ask(p.search, order.SubjectTraits, &q, func(a *order.Traits) string {
-		p.addPrompts(a)
+		p.whole = append(p.whole, a.Whole...)
 		if len(a.Callers) > 0 {
 			p.gateway = a.Gateway
 		}
@@ -221,16 +221,9 @@ func (p *promptFilter) chooseFingerprint() error {
 	f := &p.found.Fingerprint
 	*f = likeness.Fingerprint{Secret: first.Secret, Whole: first.Marks.Marks}
 	if first.Secret == nil {
-		f.Secret, _ = p.key.current(p.Cfg.Store, p.Cfg.Now()) // Without a secret, the next check fails.
-		if mark.NewKey(f.Secret).ID() != first.Key {
-			return p.refuse("the key of its fingerprint has been replaced")
-		}
+		return p.refuse("the key of its fingerprint has been replaced")
 	}
 	if p.query.Correction.Params.Filter.Exact {
-		return nil
-	}
-	if first.Secret == nil {
-		p.warn("fingerprint", "The filter matches only identical prompts, because gateway "+p.gateway+" is too old to tell the prompt from its application's template.")
 		return nil
 	}
 	err := p.removeTemplates()
@@ -364,7 +357,6 @@ func (p *promptFilter) countMatches(marks []byte) (*api.PromptMatches, error) {
 			continue
 		}
 		v.Requests += max(m.Similar, 1)
-		v.AtLeast = v.AtLeast || m.isUncounted
 		if m.User == "" {
 			v.Keys++
 		} else {

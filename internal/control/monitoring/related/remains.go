@@ -7,7 +7,6 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
-	"andon/order"
 )
 
 // maxNamedCopies is how many IDs the sentence about a remaining copy names.
@@ -118,16 +117,12 @@ func findReplays(s *state.State, op *state.Operator, user string) (copies []api.
 	return copies
 }
 
-// findPausedSessions names all pauses while an older gateway may have supplied their steps, because it does not say
-// whose they are. The caller holds mu.
+// findPausedSessions names the pauses whose gateways have left, and so cannot say whose steps they are. The caller
+// holds mu.
 func (c *Service) findPausedSessions(s *state.State) []api.RemainingCopy {
-	hasOlderGateway := false
-	for _, gateway := range c.registry.Points {
-		hasOlderGateway = hasOlderGateway || !slices.Contains(gateway.Features, order.FeatureTextUsers)
-	}
 	var ids []string
 	for _, p := range s.ListPauses() {
-		if hasOlderGateway || c.registry.Points[p.Gateway] == nil {
+		if c.registry.Points[p.Gateway] == nil {
 			ids = append(ids, p.ID)
 		}
 	}

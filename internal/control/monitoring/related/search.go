@@ -81,8 +81,7 @@ type match struct {
 	blocked   bool // an active block names it; only set for the callers that are shown
 	weight    float64
 
-	isUncounted bool // an older gateway knows a similar prompt, but has not counted them
-	isUndated   bool // the same for the time of that prompt
+	isUndated bool // the same for the time of that prompt
 }
 
 // add merges what one more gateway knows.
@@ -97,7 +96,6 @@ func (m *match) add(k *order.KnownCaller) {
 	m.FirstSimilar = pickEarlier(m.FirstSimilar, k.FirstSimilar)
 	m.LastSimilar = timex.Later(m.LastSimilar, k.LastSimilar)
 	m.isUndated = m.isUndated || k.Places >= likeness.MinAgreeing && k.FirstSimilar.IsZero()
-	m.isUncounted = m.isUncounted || k.Places >= likeness.MinAgreeing && k.Similar == 0
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
 	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
 }
@@ -121,7 +119,7 @@ func (w *search) note(format string, args ...any) {
 // ask runs one round. A gateway that was silent in an earlier one is not waited for again.
 // add returns why an answer is empty, if it is.
 func ask[T any](w *search, subject string, body any, add func(*T) (why string)) error {
-	q := registry.Question{Subject: subject, Body: body, Within: w.within, Period: registry.Period{Since: w.since}, Skip: w.silent, Needs: registry.KnowsRelated}
+	q := registry.Question{Subject: subject, Body: body, Within: w.within, Period: registry.Period{Since: w.since}, Skip: w.silent}
 	answers, err := registry.Ask(w.ctx, w.registry, q, func(_ string, answer *T) registry.Extent { return registry.Extent{Why: add(answer)} })
 	for _, gap := range answers.Gaps {
 		if gap.Kind.IsTemporary() {
@@ -187,7 +185,9 @@ func (w *search) describe() (map[uint64]*match, error) {
 		have[t] = order.MaxLikeSubjects
 	}
 	for _, q := range w.about.asks {
-		q.Since, q.Prompts, q.Common, q.Whole = w.since, w.compares(order.TraitPrompt), w.common, true
+		q.Since = w.since
+		q.Whole = true
+		q.Prompts = w.compares(order.TraitPrompt)
 		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) string {
 			for i := range a.Callers {
 				merge(subjects, &a.Callers[i])
@@ -195,7 +195,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 					have[t]++
 				}
 			}
-			w.addPrompts(a)
+			w.whole = append(w.whole, a.Whole...)
 			if a.More {
 				w.note("%s involves more than %d callers, so the search started from only the most recent of them.", w.like, order.MaxLikeSubjects)
 			}

@@ -57,7 +57,7 @@ func describePrompt(f *likeness.Fingerprint) *order.MatchedPrompt {
 	return &order.MatchedPrompt{Key: mark.NewKey(f.Secret).ID(), Whole: f.Whole, Distinct: f.Distinct}
 }
 
-// ListSenders returns who has sent a prompt. Gateways that are too old to count matching requests know this too.
+// ListSenders returns who has sent a prompt.
 func (c *Service) ListSenders(ctx context.Context, prompt *order.MatchedPrompt) (senders []order.CallerRef, err error) {
 	w := c.newSearch(ctx, question{within: answerTime}, subject{})
 	w.whole = []order.Prompt{{Marks: order.Marks{Key: prompt.Key, Marks: prompt.Whole}}}

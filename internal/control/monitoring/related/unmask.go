@@ -162,7 +162,7 @@ func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasur
 	}
 	remains := core.Read(c.Core, func(s *state.State) []api.RemainingCopy { return c.listRemainingCopies(s, cl.Op, user) })
 	if !isPending {
-		return api.UserErasure{User: user, Remains: &remains}, nil
+		return api.UserErasure{User: user, Remains: remains}, nil
 	}
 	for _, remaining := range remains {
 		pending.Warnings = append(pending.Warnings, api.Warning{Code: "copy_remains", Detail: remaining.Detail})

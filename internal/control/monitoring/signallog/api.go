@@ -15,7 +15,6 @@ import (
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/order"
 	"andon/plan"
 	"andon/signaltype"
 )
@@ -180,8 +179,6 @@ func (c *Service) gateways(gaps []Gap, now time.Time) []api.SignalGateway {
 			from := cmp.Or(c.senders.of[name], new(sender))
 			v := &api.SignalGateway{Name: name, State: "current", Complete: from.complete, ClockAheadMS: from.ahead.Milliseconds()}
 			switch {
-			case !slices.Contains(p.Features, order.FeatureSignals):
-				v.State, v.Warning = "older", "the gateway runs an older release that sends few or no signals, so upgrade it"
 			case from.stopped:
 				v.State = "stopped"
 			case !now.Before(p.Lease):

@@ -8,7 +8,6 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/order"
-	"andon/signaltype"
 )
 
 // batchID names a stored batch of a gateway, and keeps what the next one is compared with.
@@ -18,7 +17,7 @@ type batchID struct {
 	Number   uint64    `json:"number"`
 	Lost     int64     `json:"lost,omitzero"` // since that start
 	At       time.Time `json:"at"`
-	Complete time.Time `json:"complete,omitzero"` // zero: an older gateway, which does not say
+	Complete time.Time `json:"complete,omitzero"` // zero in the batches of early releases
 	Final    bool      `json:"final,omitzero"`    // the gateway has shut down, and has delivered everything
 }
 
@@ -127,11 +126,9 @@ func convert(b *order.SignalBatch, before batchID, now time.Time) ([]Record, com
 	for _, g := range b.Gaps {
 		c.Gaps = append(c.Gaps, Gap{Gateway: b.Gateway, Type: clip(g.Type), Cause: clip(g.Cause), From: dated(now, max(g.From, g.To)), To: dated(now, min(g.From, g.To)), Lost: g.Lost, Unnamed: g.Unnamed})
 	}
-	// Older gateways check the usage of API keys themselves, but the control plane does that for all gateways together.
-	signals := slices.DeleteFunc(slices.Clone(b.Signals), func(g order.GatewaySignal) bool { return g.Type == signaltype.TrafficUnusual && g.Data["by"] == "key" })
-	records, via := make([]Record, len(signals)), viaGateway+b.Gateway
-	for i := range signals {
-		g := &signals[i]
+	records, via := make([]Record, len(b.Signals)), viaGateway+b.Gateway
+	for i := range b.Signals {
+		g := &b.Signals[i]
 		records[i] = Record{At: now, Type: clip(g.Type), Source: clip(g.Source), Via: via, ObservedAt: dated(now, g.Age), Count: g.Count, Amounts: g.Amounts, Score: g.Score, Request: g.Request,
 			Subject: incident.Subject{Models: one(g.Model), Orgs: one(g.Org), Users: one(g.User), Keys: one(g.Key), Sessions: one(g.Session)}}
 		if len(g.Data) > 0 {

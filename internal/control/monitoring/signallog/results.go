@@ -10,7 +10,7 @@ import (
 	"andon/signaltype"
 )
 
-// legacyResults has the result for each outcome that a gateway of release 0.5 or earlier reports.
+// legacyResults has the result for each outcome in the stored signals of releases up to 0.5.
 var legacyResults = map[string]outcomes.Result{
 	"served":   outcomes.Served,
 	"fallback": outcomes.Served,

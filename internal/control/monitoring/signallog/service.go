@@ -16,7 +16,6 @@ import (
 	"context"
 	"encoding/json/v2"
 	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -194,17 +193,14 @@ func (c *Service) sender(gateway string) *sender {
 
 // Complete returns the time up to which every gateway with a lease has delivered what it observed.
 // A follower that is read to its end after this call has all of that. It is now if no gateway has a
-// lease, and zero while one has not reported since this process started. Older gateways, which never
-// report, are left out. It takes the read lock of Core.
+// lease, and zero while one has not reported since this process started.
+// It takes the read lock of Core.
 func (c *Service) Complete() time.Time {
 	complete := c.Cfg.Now().UTC()
 	return core.Read(c.Core, func(*state.State) time.Time {
 		c.senders.Lock()
 		defer c.senders.Unlock()
 		for _, p := range c.registry.Live() {
-			if !slices.Contains(p.Features, order.FeatureSignals) {
-				continue
-			}
 			from := c.senders.of[p.Gateway]
 			if from == nil {
 				return time.Time{}

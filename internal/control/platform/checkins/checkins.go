@@ -70,7 +70,7 @@ func (c *Service) checkIn(cl *core.Call, q order.CheckIn) (order.CheckInAnswer, 
 	}
 	c.Cfg.Backlog.Add(core.BacklogItems{Emergencies: q.Emergencies})
 
-	answer := order.CheckInAnswer{Leads: c.Cfg.Leading(), Emergencies: c.Cfg.Backlog.Read().Emergencies}
+	answer := order.CheckInAnswer{Protocol: order.Protocol, Leads: c.Cfg.Leading(), Emergencies: c.Cfg.Backlog.Read().Emergencies}
 	answer.MustRejoin = answer.Leads && !caller.IsRecorded
 	for _, node := range c.Cfg.Nodes() {
 		answer.Nodes = append(answer.Nodes, order.Node{API: node.Address, Bus: node.Bus})

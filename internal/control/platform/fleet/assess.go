@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -115,7 +115,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		c.addProbeDoubts(&found, r, probed)
 	}
 	enforcing := c.addGatewayDoubts(s, &found, r)
-	c.addHookDoubts(s, &found, r, enforcing)
+	c.addHookDoubts(s, &found, r)
 	if status.Scheduled() {
 		found.MarkPending()
 		return found.conclude()
@@ -131,7 +131,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	addMaskedDoubt(s, &found, r, c.registry.ModelNamesLocked().Catalog, c.EarliestNow())
 	c.addReachDoubts(s, &found, r)
 	c.addJobDoubts(&found, r)
-	c.addReviewDoubts(s, &found, r, enforcing)
+	c.addReviewDoubts(s, &found, r)
 	c.addFallbackDoubt(s, &found, r)
 	c.addRefusalDoubts(s, &found, r)
 	c.above.Probes.AddDoubts(s, &found, r, enforcing)
@@ -166,7 +166,6 @@ func endSentence(text string) string { return strings.TrimSuffix(text, ".") + ".
 var gapDoubts = map[effect.GapCause]api.DoubtCode{
 	effect.CauseObserving:    api.DoubtObserving,
 	effect.CauseEndpoint:     api.DoubtEndpointGap,
-	effect.CauseOlderGateway: api.DoubtOlderGateway,
 	effect.CauseRenamedModel: api.DoubtGatewaySetup,
 }
 
@@ -187,9 +186,6 @@ func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Rec
 		serves := gateway.Serves(&r.Correction)
 		isServed = isServed || serves
 		isConfirmed := c.checkConfirmation(s, found, p, r, now)
-		if serves {
-			checkHolding(found, p, r)
-		}
 		gap := gateway.FindGap(&r.Correction)
 		if gap.Missing != nil {
 			found.Add(cmp.Or(gapDoubts[gap.Cause], api.DoubtEndpointGap), gap.Text, words.ListGateways.With())
@@ -200,20 +196,10 @@ func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Rec
 	if !isServed {
 		found.Add(api.DoubtGatewaySetup, "No gateway serves a model that the correction names. It applies as soon as one does.", words.ListModels.With())
 	}
-	for _, w := range c.StandInWarnings(r.WithListed(s.ListsPseudonyms)) {
-		found.Add(api.DoubtOlderGateway, w.Detail, words.ListGateways.With())
+	if older := c.registry.ListOlder(order.Protocol); len(older) > 0 {
+		found.Add(api.DoubtOlderGateway, "Andon cannot verify the correction, because "+problem.DescribeOlderGateways(older)+".", words.ListGateways.With())
 	}
 	return enforcing
-}
-
-// checkHolding adds a doubt if a filter holds requests at a gateway that can let them pass without a decision.
-func checkHolding(found *Findings, p *registry.Point, r *state.Record) {
-	filter := r.Params.Filter
-	if filter == nil || filter.Action != "hold" || r.Mode == correction.Shadow || slices.Contains(p.Features, order.FeatureConfirmedHolds) {
-		return
-	}
-	found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" runs an older version of Andon that releases held requests when their filter ends. "+
-		"Andon rejects them first, but cannot do so while the gateway is disconnected. Upgrade the gateway.", words.ListGateways.With())
 }
 
 // checkConfirmation reports whether a gateway has confirmed a correction's last change. If not, it adds the reason to

@@ -20,14 +20,12 @@ func (c *Service) ListUnprovenEndpoints(s *state.State, p *registry.Point, r *st
 		return nil
 	}
 	hits := findHits(p, r)
-	isOnly := len(p.Endpoints) == 1
 	isOnlyForRequests := slicesx.Count(p.Endpoints, func(e order.Endpoint) bool { return !e.IsHook() }) == 1
 	check := c.findLastCheck(s, p)
 	for _, e := range p.Endpoints {
 		switch {
 		case e.Type == order.EndpointProxy, e.Precheck, e.IsHook():
 		case slices.Contains(hits.Endpoints, e.Type), slices.Contains(c.listGroupProofs(p, r), e.Type):
-		case isOnly && hits.Calls > 0: // Older gateways do not report the endpoints of hits.
 		case isOnlyForRequests && e.Type == order.EndpointExtProc && check != nil && effect.Disprove(check.Level) == "":
 		default:
 			types = append(types, e.Type)

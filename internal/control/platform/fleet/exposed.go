@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/change"
@@ -205,14 +204,9 @@ func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending 
 	return reachable
 }
 
-// listCheckedResponders returns the models that the response of a sighting stands for. It returns none if seen is nil,
-// or if some gateway would pass that response on unchecked.
+// listCheckedResponders returns the models that the response of a sighting stands for. It returns none if seen is nil.
 func (c *Service) listCheckedResponders(seen *change.Sighting) []effect.Model {
 	if seen == nil {
-		return nil
-	}
-	passesUnchecked := func(p *registry.Point) bool { return slices.Contains(p.Models, seen.Model) && !p.ChecksResponses() }
-	if slices.ContainsFunc(c.registry.Live(), passesUnchecked) {
 		return nil
 	}
 	names := c.registry.ModelNamesLocked()

@@ -166,7 +166,7 @@ func (f *fallbackSearch) explainUsualFallback() string {
 	return "the usual fallback " + name + " cannot serve all of these requests now"
 }
 
-// isNeighbor reports whether a model may have the same upstream. Older gateways do not name upstreams.
+// isNeighbor reports whether a model may have the same upstream.
 func (f *fallbackSearch) isNeighbor(m api.Model) bool {
 	return f.sharesFailures(f.state, f.failing.Name, m.Name)
 }
@@ -379,7 +379,7 @@ func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 		return true
 	}
 	failover := draftFailover(model, fallback)
-	return c.findOlderGateways(s, failover).names != "" || c.forecastFailover(s, model, failover).Usual != fallback
+	return c.forecastFailover(s, model, failover).Usual != fallback
 }
 
 // draftFailover returns the failover of one entry. Unlike a stop, it leaves the model's other deployments alone.

@@ -18,12 +18,7 @@ import (
 
 // Abilities returns what decides how much a gateway can enforce now. The caller holds mu.
 func (c *Service) Abilities(s *state.State, p *registry.Point) effect.Gateway {
-	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.Names(), Escaped: p.Escaped,
-		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
-	g.DropsRestrictions = !slices.Contains(p.Features, order.FeatureRestrictedFailover)
-	g.UnknownFailovers = effect.ListUnknownFailovers(p.Features)
-	g.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
-	g.FailsOver = p.Knows != nil && p.Knows.Failover
+	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.Names(), Escaped: p.Escaped}
 	if check := c.findLastCheck(s, p); check != nil {
 		g.Disproved = effect.Disprove(check.Level)
 	}

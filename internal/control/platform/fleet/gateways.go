@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
@@ -82,7 +81,8 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		return
 	}
 	lease := c.Heartbeat(b)
-	c.addCluster(&lease, b.Features)
+	lease.Term = c.Cfg.Term
+	lease.Nodes = c.listNodes()
 	c.audit.Attest(&lease)
 	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
 	signed, err := order.Sign(lease, c.Signer())
@@ -96,15 +96,6 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	}
 }
 
-// addCluster adds the term and the control planes' addresses to a lease, if its gateway can read them.
-func (c *Service) addCluster(l *order.Lease, features []string) {
-	if !slices.Contains(features, order.FeatureTerms) {
-		return
-	}
-	l.Term = c.Cfg.Term
-	l.Nodes = c.listNodes()
-}
-
 func (c *Service) onAck(m bus.Msg) {
 	var a order.Ack
 	if err := json.Unmarshal(m.Data, &a); err != nil {
@@ -116,19 +107,15 @@ func (c *Service) onAck(m bus.Msg) {
 	}
 }
 
-// stateCache keeps signed states of the current revision, one for each set of features that
-// gateways lack, since many gateways ask for the same one after an outage.
+// stateCache keeps the signed state of the current revision, since many gateways ask for it after an outage.
 type stateCache struct {
 	mu     sync.Mutex
 	at     order.Position
 	by     order.PublicKey
-	signed map[string][]byte
+	signed []byte
 
 	sending syncx.LongMutex // see sendState
 }
-
-// maxStates is how many of them are kept.
-const maxStates = 8
 
 func (c *Service) onSync(m bus.Msg) {
 	signed, descent, err := c.signForSync(m.Data)
@@ -136,7 +123,7 @@ func (c *Service) onSync(m bus.Msg) {
 		c.Log.Error("cannot answer a gateway's request for the policy, so it keeps its last policy", "error", err)
 		return
 	}
-	c.sendState(m, func() []byte { return joinSyncReply(signed, descent, c.audit.Newest()) })
+	c.sendState(m, func() []byte { return order.WithDescent(signed, descent, c.audit.Newest()) })
 }
 
 // AnswerSync returns the answer to an encoded order.SyncRequest that did not come over the bus.
@@ -145,38 +132,7 @@ func (c *Service) AnswerSync(request []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return joinSyncReply(signed, descent, nil), nil
-}
-
-// signForSync returns the signed policy, and whether it continues the gateway's. descent is nil for a gateway that has
-// not named its position.
-func (c *Service) signForSync(request []byte) (signed, descent []byte, err error) {
-	var q order.SyncRequest
-	if len(request) > 0 { // release 4d5ee7b sends no data
-		if err := json.Unmarshal(request, &q); err != nil { // unknown fields of a newer gateway are ignored
-			c.Log.Warn("cannot parse a gateway's request for the policy; replying in the format for older gateways", "error", err)
-			q = order.SyncRequest{}
-		}
-	}
-	signed, at, err := c.SignedState(q.Features)
-	if err != nil {
-		return nil, nil, fmt.Errorf("cannot sign the policy: %w", err)
-	}
-	if q.Holds == nil {
-		return signed, nil, nil
-	}
-	descent, err = c.descent(&q, at)
-	if err != nil {
-		return nil, nil, fmt.Errorf("cannot sign the proof that the current policy follows from the gateway's: %w", err)
-	}
-	return signed, descent, nil
-}
-
-func joinSyncReply(signed, descent, checkpoint []byte) []byte {
-	if descent == nil {
-		return order.WithCheckpoint(signed, checkpoint)
-	}
-	return order.WithDescent(signed, descent, checkpoint)
+	return order.WithDescent(signed, descent, nil), nil
 }
 
 // sendState builds and sends the whole policy for one gateway at a time. Orders share the connection to the bus, so a
@@ -187,43 +143,47 @@ func (c *Service) sendState(m bus.Msg, buildReply func() []byte) {
 	c.Answer(m, buildReply())
 }
 
-// SignedState returns everything in force, signed, in a form for gateways with these
-// features, and its position. It is at least as new as the call, so gateways that wait for each other share one
-// result even while the policy keeps changing.
-func (c *Service) SignedState(features []string) ([]byte, order.Position, error) {
-	all := correction.Correction{Needs: correction.KnownNeeds()}
-	lacks := strings.Join(all.Lacks(features), " ")
+// signForSync returns the signed policy, and the signed statement whether it continues the gateway's.
+func (c *Service) signForSync(request []byte) (signed, descent []byte, err error) {
+	var q order.SyncRequest
+	if err := json.Unmarshal(request, &q); err != nil {
+		return nil, nil, fmt.Errorf("cannot parse the request: %w", err)
+	}
+	signed, at, err := c.SignedState()
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot sign the policy: %w", err)
+	}
+	descent, err = c.descent(&q, at)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot sign the proof that the current policy follows from the gateway's: %w", err)
+	}
+	return signed, descent, nil
+}
+
+// SignedState returns the whole signed policy, and its position. It is at least as new as the call, so gateways that
+// wait for each other share one result even while the policy keeps changing.
+func (c *Service) SignedState() ([]byte, order.Position, error) {
 	wanted := c.RevisionNow()
 	c.syncs.mu.Lock()
 	defer c.syncs.mu.Unlock()
 	var signer order.Signer
-	var signed []byte
 	var completeFull func() order.State
 	c.View(func(s *state.State) {
 		signer = c.Signer() // gateways do not accept a state signed by a replaced key
-		isRecent := c.syncs.at.Revision == s.Revision || c.syncs.at.Revision >= wanted && c.syncs.signed[lacks] != nil
-		if !isRecent || c.syncs.by != signer.Public() || len(c.syncs.signed) >= maxStates {
-			c.syncs.signed = nil
-		}
-		signed = c.syncs.signed[lacks]
-		if signed == nil {
+		if c.syncs.signed == nil || c.syncs.at.Revision < wanted || c.syncs.by != signer.Public() {
 			completeFull = captureFull(s)
 		}
 	})
-	if signed != nil {
-		return signed, c.syncs.at, nil
+	if completeFull == nil {
+		return c.syncs.signed, c.syncs.at, nil
 	}
 	full := completeFull()
-	if !slices.Contains(features, correction.NeedsSealedUsers) {
-		full.OpenUsers(c.pseudonymSecret())
-	}
-	signed, err := order.Sign(*full.For(features), signer)
+	signed, err := order.Sign(full, signer)
 	if err != nil {
 		return nil, order.Position{}, err
 	}
-	if c.syncs.signed == nil {
-		c.syncs.signed = map[string][]byte{}
-	}
-	c.syncs.at, c.syncs.by, c.syncs.signed[lacks] = full.Position(), signer.Public(), signed
+	c.syncs.at = full.Position()
+	c.syncs.by = signer.Public()
+	c.syncs.signed = signed
 	return signed, c.syncs.at, nil
 }

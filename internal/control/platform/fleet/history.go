@@ -21,16 +21,13 @@ func (c *Service) AssessHistory(s *state.State, r *state.Record) assessment.Hist
 	}
 }
 
-// AddAssessment adds the assessment to an incident's correction, and the result of the probes for older clients. The
-// caller holds mu.
+// AddAssessment adds the assessment to an incident's correction. The caller holds mu.
 func (c *Service) AddAssessment(s *state.State, x *api.IncidentCorrection, r *state.Record) {
 	probed := c.above.Probes.Verified(s, r, "", 0)
 	x.Assessment = c.assessWith(s, r, probed)
 	counted := api.Correction{Correction: r.Correction, CurrentStatus: x.Status, Assessment: x.Assessment, Held: r.Held, Hits: c.viewHits(s, r)}
 	x.NoMatchYet = counted.HasNoMatchYet()
-	x.Verified = s.Verdicts.Of(r.ID).State
-	if x.Status.Active() && probed != nil { // The ledger has no entry when the result becomes unknown.
-		x.Verified = probed.State
+	if x.Status.Active() && probed != nil {
 		x.Warning = probed.Warning
 	}
 }

@@ -45,13 +45,7 @@ func findHits(p *registry.Point, r *state.Record) order.Hits {
 // countShadowed returns how many requests a correction in shadow mode would have affected.
 func (c *Service) countShadowed(r *state.Record) int64 {
 	total := c.hits.Totals[r.ID]
-	count := total.Enforced.Calls + total.Observed.Calls
-	for _, p := range c.registry.Points {
-		if p.Hits[r.ID].Calls == 0 { // The oldest gateways report no hits.
-			count += p.Shadows[r.ID]
-		}
-	}
-	return count
+	return total.Enforced.Calls + total.Observed.Calls
 }
 
 // viewHits returns what present and former gateways have counted for a correction, or nil if that is not known. The

@@ -58,18 +58,3 @@ func TestGroup_InheritsProofsAndPinMismatches(t *testing.T) {
 		}
 	}
 }
-
-func TestHits_AnOlderGatewayHasNotTriedAClassifier(t *testing.T) {
-	s := state.New()
-	for id, detector := range map[string]string{"c-1": "guard", "c-2": correction.DetectorPatterns} {
-		params := correction.Params{Filter: &correction.Filter{Detector: detector}}
-		s.Insert(&state.Record{ID: id, Mode: correction.Shadow, Params: params})
-	}
-	c := New(&core.Core{}, nil, registry.New(nil))
-	beat := &order.Beat{Gateway: "old", Hits: map[string]order.Hits{"c-1": {Calls: 10}, "c-2": {Calls: 3}}}
-	c.noteHits(s, new(registry.Point), beat, time.Now())
-	classifier, patterns := c.hits.Totals["c-1"].Enforced, c.hits.Totals["c-2"].Enforced
-	if classifier.Calls != 0 || classifier.Unchecked != 10 || patterns.Calls != 3 || patterns.Unchecked != 0 {
-		t.Errorf("the classifier has %+v, and the patterns have %+v", classifier, patterns)
-	}
-}

@@ -41,7 +41,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 		warnings = append(warnings, api.Warning{Code: "unknown_model", Field: "scope.unknown", Detail: text})
 	}
 	if cor.IsFailover() {
-		return c.warnOfOlderHooks(s, cor)
+		return nil // Hooks ignore failovers.
 	}
 	if cor.Kind == correction.Stop { // Its preview names the channels that cannot use the fallback.
 		return warnings
@@ -55,7 +55,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 }
 
 // addHookDoubts adds the reasons why agents that send checks may escape a correction, other than gaps.
-func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point) {
+func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record) {
 	if text := c.describeUnknownModel(s, &r.Correction); text != "" {
 		found.Add(api.DoubtUnknownModel, text, c.findActionForUnknownModel(r.Correction))
 	}
@@ -63,22 +63,6 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 		found.Add(api.DoubtGatewaySetup, "Because gateway.hooks.precheck is set, the agent hooks leave this correction to the proxy, "+
 			"but no gateway has one. Add upstreams to a gateway, or remove that setting.", words.ListGateways.With())
 	}
-	for _, p := range enforcing {
-		if skipsCallsSilently(p, &r.Correction) {
-			found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" has gateway.hooks.precheck set, and runs an older version of Andon that "+
-				"cannot report agents that escape this correction by avoiding the proxy. Upgrade the gateway.", words.ListGateways.With())
-		}
-	}
-}
-
-// skipsCallsSilently reports whether the gateway's hooks leave a filter of tool calls to the proxy, and cannot notice
-// an agent that avoids the proxy.
-func skipsCallsSilently(p *registry.Point, cor *correction.Correction) bool {
-	if p.Observes || slices.Contains(p.Features, order.FeatureReviewLapses) {
-		return false
-	}
-	isPrecheck := func(e order.Endpoint) bool { return effect.ChannelAt(e).Precheck }
-	return slices.ContainsFunc(p.Endpoints, isPrecheck) && effect.Channel{Hook: true}.FindCheckEffect(cor).FiltersCalls
 }
 
 // describeUnaskedHooks says that agents escape a correction if they send no checks, or returns "" if no agent

@@ -44,7 +44,6 @@ func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
 		p := c.registry.Points[keeper]
 		switch {
 		case c.above.SharedJobs.FindDecided(keeper) >= r.Revision:
-		case p != nil && !slices.Contains(p.Features, order.FeatureSharedJobs): // It reports no revision.
 		case endsAllRequests(&r.Correction, summary.BareModels[keeper]): // The stop's alert does not wait for a gateway to say so.
 			found.Add(api.DoubtJobRunning, "A background job may still be running, because Andon lacks the details to cancel it. Check at the provider.", listRunning)
 		case p == nil && len(c.registry.Ordered()) > 0 && c.hasOnlySharingGateways(): // One of them is about to take the jobs.
@@ -53,7 +52,7 @@ func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
 			found.MarkPending()
 		default:
 			found.Add(api.DoubtJobRunning, "No gateway has checked the background jobs of gateway "+keeper+" against this correction. "+
-				"Connect a gateway of this release, or check them at the provider.", listRunning)
+				"Connect a gateway, or check them at the provider.", listRunning)
 		}
 	}
 }

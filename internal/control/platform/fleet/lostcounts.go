@@ -44,10 +44,10 @@ func describeLoss(loss counts.Loss) string {
 	switch loss.Cause {
 	case counts.CauseOutage:
 		return "Gateway " + loss.Gateway + " disappeared while the control plane was down, so its last counts are missing."
-	case counts.CauseOlder:
-		return "Gateway " + loss.Gateway + " has disappeared with its counts, because its release does not save them."
+	case counts.CauseUnsaved:
+		return "Gateway " + loss.Gateway + " has disappeared with its counts, because it had not saved them at the control plane."
 	case counts.CauseUnaware:
-		return "Gateway " + loss.Gateway + " lacks the counts of gateways that left before it started, because its release does not load them. Upgrade it."
+		return "Gateway " + loss.Gateway + " lacks the counts of gateways that left before it started, because it has not loaded them from the control plane. Check its log."
 	case counts.CauseFull:
 		return "The control plane had no room to save all counts, so a new gateway lacks some of them."
 	}

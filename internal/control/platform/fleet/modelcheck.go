@@ -19,7 +19,6 @@ type ModelCheck struct {
 	Model   string
 	Version string   // empty for the version that the model's name stands for
 	Except  []string // IDs of corrections that the request passes; it never passes a stop by its ID
-	Needs   string   // a feature that the gateway must have, if any
 
 	Observed   bool // Version is the provider's own name, and need not be configured.
 	IsRecovery bool // The request passes failovers, and needs a gateway with recovery checks.
@@ -78,12 +77,11 @@ func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error)
 
 // explainNoCheck says why the gateway cannot send a check, or returns "" if it can.
 func explainNoCheck(p *registry.Point, model *order.ModelNames, check ModelCheck) string {
-	lacks := func(feature string) bool { return feature != "" && !slices.Contains(p.Features, feature) }
 	switch {
 	case p.Observes:
 		return "is in observe mode"
-	case p.Probing == nil, p.Knows == nil, lacks(order.FeatureEvaluations), lacks(check.Needs), check.IsRecovery && lacks(correction.NeedsFailover):
-		return "runs an older version of Andon"
+	case p.Probing == nil, p.Knows == nil:
+		return "has not reported how test requests reach it"
 	case check.IsRecovery && p.Knows.RecoveryCheckMillis <= 0:
 		return "has recovery_checks set to off"
 	case model.NoUpstream:

@@ -89,7 +89,7 @@ func (c *Service) awaitsAddresses(buses []string) (awaits bool) {
 	c.View(func(*state.State) {
 		now := c.Cfg.Now()
 		for name, p := range c.registry.Points {
-			if p.Seen.IsZero() || !now.Before(p.Lease) || !slices.Contains(p.Features, order.FeatureTerms) || c.IsLocalGateway(name) {
+			if p.Seen.IsZero() || !now.Before(p.Lease) || c.IsLocalGateway(name) {
 				continue
 			}
 			stored, _ := c.announcements.told.Load(name)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -21,9 +20,11 @@ func (c *Service) Publish(s *state.State, o *order.Order) {
 		return
 	}
 	c.Last = signed
-	if !c.Send(signed) {
-		c.remind(s, o)
-	} else if reminder := c.reminder(s, o); reminder != nil { // gateways then ask for the state, which is sent in parts
+	isTooLarge := c.Send(signed)
+	if !isTooLarge {
+		return
+	}
+	if reminder := c.reminder(s, o); reminder != nil { // gateways then ask for the state, which is sent in parts
 		c.Last = reminder
 		c.Send(reminder)
 	}
@@ -53,16 +54,22 @@ func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
 	return out
 }
 
+// stateProtocol returns the protocol for a signed answer to a gateway that has stated its own. A gateway that states
+// none would reject the field.
+func stateProtocol(gateways int) int {
+	if gateways == 0 {
+		return 0
+	}
+	return order.Protocol
+}
+
 // descent tells a gateway whether the state at a position continues the one that it holds.
 func (c *Service) descent(q *order.SyncRequest, at order.Position) ([]byte, error) {
 	var d order.Descent
 	c.View(func(s *state.State) {
-		d = order.Descent{Held: *q.Holds, State: at, Descends: s.Restored.Has(*q.Holds)}
-		if slices.Contains(q.Features, order.FeatureTerms) {
-			d.Term = c.Cfg.Term
-		}
+		d = order.Descent{Held: q.Holds, State: at, Descends: s.Restored.Has(q.Holds), Term: c.Cfg.Term, Protocol: stateProtocol(q.Protocol)}
 		if !d.Descends {
-			// Nothing else reveals a lost lift at a gateway that is behind and runs an earlier release.
+			// Nothing else reveals a lost lift at a gateway that is behind.
 			if q.Holds.Revision < s.Revision && !s.Restored.Reserved.After(q.IssuedAt) {
 				c.Alarm("a gateway has applied policy updates that are missing from the audit log, so check whether a correction that was lifted is active again", "revision", q.Holds.Revision)
 			}
@@ -81,16 +88,6 @@ func (c *Service) descent(q *order.SyncRequest, at order.Position) ([]byte, erro
 	return order.Sign(d, c.Signer())
 }
 
-// remind makes gateways that cannot read an order ask for the whole state at once. The
-// caller holds mu and has just sent the order.
-func (c *Service) remind(s *state.State, o *order.Order) {
-	needs := correction.Correction{Needs: o.Needs()}
-	if needs.Needs == nil || !slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return needs.Lacks(p.Features) != nil }) {
-		return
-	}
-	c.Send(c.reminder(s, o))
-}
-
 // reminder returns a signed order that follows o. Gateways that did not apply o notice the
 // gap and ask for the whole state. It returns nil on error.
 func (c *Service) reminder(s *state.State, o *order.Order) []byte {
@@ -100,30 +97,4 @@ func (c *Service) reminder(s *state.State, o *order.Order) []byte {
 		return nil
 	}
 	return signed
-}
-
-// cannotRead reports whether a gateway cannot read the newest order. It will refuse it and
-// get the state, with a stand-in.
-func (c *Service) cannotRead(s *state.State, p *registry.Point) bool {
-	if s.LastOrder == nil {
-		return false
-	}
-	needs := correction.Correction{Needs: s.LastOrder.Needs()}
-	return needs.Lacks(p.Features) != nil
-}
-
-// standIns returns the corrections in force for which a gateway has stand-ins. The caller
-// holds mu.
-func standIns(s *state.State, p *registry.Point) []string {
-	all := correction.Correction{Needs: correction.KnownNeeds()}
-	if p.Seen.IsZero() || all.Lacks(p.Features) == nil {
-		return nil
-	}
-	var ids []string
-	for _, r := range s.Unended {
-		if r.WithListed(s.ListsPseudonyms).Lacks(p.Features) != nil {
-			ids = append(ids, r.ID)
-		}
-	}
-	return ids
 }

@@ -10,10 +10,9 @@ import (
 )
 
 // DescribeOtherTraffic says which traffic a correction for certain agents leaves alone: "acme's other traffic
-// continues." It returns "" for any other correction, and if an older gateway enforces a substitute, which may be much
-// wider. The caller holds mu.
+// continues." It returns "" for any other correction. The caller holds mu.
 func (c *Service) DescribeOtherTraffic(s *state.State, cor *correction.Correction) string {
-	if !cor.IsOfAgents() || len(c.StandInWarnings(cor)) > 0 {
+	if !cor.IsOfAgents() {
 		return ""
 	}
 	orgs := slicesx.Union(cor.Scope.Orgs, slicesx.Map(cor.Scope.Keys, s.OrgOfKey), cor.SessionOrgs())

@@ -8,7 +8,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
@@ -178,7 +177,7 @@ func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (help
 		return false
 	}
 	fallback := cmp.Or(moved.Fallback, c.registry.ModelNamesLocked().Models[v.Model].Fallback)
-	isReported := c.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // Older gateways say only this.
+	isReported := c.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // A heartbeat says this before any results arrive.
 	if !isReported && !c.above.Results.IsRescued(v.Model, v.Since) {
 		return false
 	}
@@ -275,7 +274,7 @@ func (c *Service) listFailoverSettings(model string) (reports []order.ModelNames
 			continue
 		}
 		isReported = true
-		if !p.Observes && !mayHideFailoverSettings(p) {
+		if !p.Observes {
 			reports = append(reports, p.Names()[at])
 		}
 	}
@@ -283,12 +282,6 @@ func (c *Service) listFailoverSettings(model string) (reports []order.ModelNames
 		return []order.ModelNames{{Fallback: c.registry.ModelNamesLocked().Models[model].Fallback}}
 	}
 	return reports
-}
-
-// mayHideFailoverSettings reports whether a gateway is an older one, which says only that some model can fail over.
-func mayHideFailoverSettings(p *registry.Point) bool {
-	namesSetting := func(m order.ModelNames) bool { return m.FailsOverIfFailing || m.FailsOverIfWithdrawn }
-	return p.Knows != nil && p.Knows.Failover && !slices.ContainsFunc(p.Names(), namesSetting)
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {

@@ -27,7 +27,7 @@ func (c *Service) renewLease(s *state.State, b order.Beat) order.Lease {
 	now := c.Cfg.Now()
 	lease := order.Lease{
 		Gateway: b.Gateway, Nonce: b.Nonce, Revision: s.Revision, Head: s.Head,
-		At: now.UTC().Round(0), TTL: correction.Duration(c.Cfg.Lease),
+		At: now.UTC().Round(0), TTL: correction.Duration(c.Cfg.Lease), Protocol: stateProtocol(b.Protocol),
 	}
 	if b.Mode == order.ModeObserve {
 		lease.Mode = b.Mode
@@ -40,8 +40,8 @@ func (c *Service) renewLease(s *state.State, b order.Beat) order.Lease {
 		return lease
 	}
 	lease.ModeRecorded = p.FindRecordedMode(s)
-	lease.SharesJobs = slices.Contains(b.Features, order.FeatureSharedJobs)
-	lease.StoresRequests = c.registry.StoresRequests() && slices.Contains(b.Features, order.FeatureRecordDelivery)
+	lease.SharesJobs = true
+	lease.StoresRequests = c.registry.StoresRequests() && p.RecordsRequests()
 	lease.Unwatched = selectReportedStages(p, c.above.ListUnwatchedStages())
 	if b.Knows != nil && b.Knows.Failover {
 		lease.Retries = s.Failovers.Retries
@@ -82,10 +82,6 @@ func (c *Service) recordAck(s *state.State, a order.Ack) {
 		}
 		c.enforced(s, p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
 	case order.PhaseRefused:
-		if c.cannotRead(s, p) {
-			c.Log.Info("an older gateway cannot read a policy update, so it gets a full policy with substitute corrections that it supports", "gateway", a.Gateway, "revision", s.Revision)
-			return
-		}
 		p.Refused, p.Err = max(p.Refused, a.Revision), a.Error
 		c.Log.Error("a gateway rejected a policy update", "gateway", a.Gateway, "revision", a.Revision, "error", a.Error)
 	default:
@@ -126,7 +122,7 @@ type pointEvent struct {
 func (c *Service) pointView(s *state.State, p *registry.Point, now time.Time) api.Point {
 	v := api.Point{
 		Name: p.Gateway, State: p.State(now, s.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.LacksLease,
-		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.Boot(), LastSeen: core.UTC(p.Seen), Foreign: p.Foreign, Error: p.Trouble(now),
+		Version: p.Version, Protocol: p.Protocol, IsOlder: p.IsOlder(), Models: p.Models, Boot: p.Boot(), LastSeen: core.UTC(p.Seen), Foreign: p.Foreign, Error: p.Trouble(now),
 		Duplicate: p.IsDuplicate(now), Transcripts: p.RecordsTranscripts(s),
 	}
 	if trouble := c.newerKey(s, p); trouble != "" {
@@ -150,7 +146,6 @@ func (c *Service) pointView(s *state.State, p *registry.Point, now time.Time) ap
 		v.UncheckedCalls = p.UncheckedCalls
 		v.SpreadSessions = c.countSpread(p, now)
 	}
-	v.StandIns = standIns(s, p)
 	v.Emergencies = slicesx.Filter(p.Emergencies, func(id string) bool { return !s.Adopted[id] })
 	return v
 }

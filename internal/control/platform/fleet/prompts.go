@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -15,19 +14,7 @@ const promptsTime = 2 * time.Second
 
 // AskAboutPrompts passes each gateway's answer to add, and returns the gateways that gave none.
 func (c *Service) AskAboutPrompts(ctx context.Context, ask *order.PromptsAsk, add func(gateway string, answer *order.Prompts)) ([]api.MissingRecord, error) {
-	question := registry.Question{
-		Subject: order.SubjectRequests,
-		// An export that names no gateway keeps older ones from searching their records.
-		Body:   order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
-		Within: promptsTime,
-		Needs:  registry.KnowsRequests,
-	}
-	if ask.Samples != nil || ask.Classify != nil {
-		question.Needs = registry.HasFeature(order.FeaturePromptSamples)
-	}
-	if ask.Try != nil && strings.HasPrefix(ask.Try.Key, order.OrgSenderPrefix) {
-		question.Needs = registry.HasFeature(order.FeatureOrgSenders)
-	}
+	question := registry.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Prompts: ask}, Within: promptsTime}
 	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Requests) registry.Extent {
 		if a.Prompts == nil {
 			return registry.Extent{Why: "the gateway does not compare system prompts"}

@@ -11,7 +11,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
-	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -91,12 +90,7 @@ func (c *Service) ListWarnings(name string) []api.Warning {
 		if !s.ListsPseudonyms(name) {
 			return nil
 		}
-		out := c.PseudonymWarnings(s, &correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
-		if names := c.liveNames(func(p *registry.Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
-			out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot read user pseudonyms, which list " + name + " contains or once contained. " +
-				"Corrections that use the list therefore affect every end user there. Upgrade Andon there, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
-		}
-		return out
+		return c.PseudonymWarnings(s, &correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/recovery"
@@ -126,11 +125,4 @@ func DescribeRenewedFailover(stop *state.Record, r *recovery.Record) string {
 		return models + " still fails, so " + callers + " of its callers are back on " + fallback
 	}
 	return words.Capital(callers) + " callers of " + models + " are back on " + fallback
-}
-
-// NameGatewaysWithoutFailover names the live gateways that enforce a failover as a plain stop, or returns "".
-func (c *Service) NameGatewaysWithoutFailover() string {
-	return c.liveNames(func(p *registry.Point) bool {
-		return !p.Observes && !slices.Contains(p.Features, correction.NeedsFailover)
-	})
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/monitoring/outcomes/sums"
@@ -40,12 +39,9 @@ func (c *Service) ListWaiting() (rows []sums.Row) {
 	return rows
 }
 
-// listOutagesFor returns the models with an outage, for a gateway that can read them in its lease. One caller's
+// listOutagesFor returns a gateway's models that have an outage. One caller's
 // rejections are no reason to give up on a stream.
 func listOutagesFor(s *state.State, b *order.Beat) (models []string) {
-	if !slices.Contains(b.Features, order.FeatureOutages) {
-		return nil
-	}
 	for model, record := range s.Outages {
 		if record.IsOpen() && !record.Figures.IsOneCallersRejection && slices.Contains(b.Models, model) {
 			models = append(models, model)
@@ -93,7 +89,6 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	}
 	moved := c.judgeFailover(r)
 	v.Outcomes = new(viewCounts(moved.Recent))
-	older := c.liveNames(func(p *registry.Point) bool { return !p.Observes && !slices.Contains(p.Features, order.FeatureResults) })
 	isUsed := v.Hits != nil && v.Hits.Calls > 0
 	switch {
 	case moved.IsFailing:
@@ -103,16 +98,10 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 		v.OutcomesSay = "Only one caller's requests have failed on " + moved.Fallback + ", and no other caller has a result yet"
 	case moved.Recent.Total() > 0:
 		v.OutcomesSay = describeSuccesses(&moved)
-	case older != "":
-		v.Outcomes = nil // Zeros would claim that no request has used it.
-		v.OutcomesSay = "No results are known"
 	case isUsed || !moved.LastAt.IsZero():
 		v.OutcomesSay = "None of its requests has finished in the last five minutes"
 	default:
 		v.OutcomesSay = "No request has used it yet"
-	}
-	if older != "" {
-		v.OutcomesSay += " (the older version of Andon on " + older + " reports none)"
 	}
 }
 

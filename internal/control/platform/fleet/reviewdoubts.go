@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -131,24 +129,12 @@ func (c *Service) findReviewDoubt(s *state.State, key state.ReviewDoubtKey, now 
 }
 
 // addReviewDoubts adds the doubts about real tool calls that a filter has missed.
-func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point) {
+func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Record) {
 	now := c.EarliestNow()
 	for _, code := range []api.DoubtCode{api.DoubtUnreviewed, api.DoubtPartialReview} {
 		doubt := c.findReviewDoubt(s, state.ReviewDoubtKey{Correction: r.ID, Code: code}, now)
 		if doubt.Until.After(now) {
 			found.Add(code, describeLapses(&doubt), nil)
-		}
-	}
-	if !r.Params.Filter.ReviewsSessions() {
-		return
-	}
-	for _, p := range enforcing {
-		if slices.Contains(p.Features, correction.NeedsSessionFilter) && !slices.Contains(p.Features, order.FeatureReviewLapses) {
-			text := "Gateway " + p.Gateway + " runs an older version of Andon that cannot report incomplete reviews."
-			if filter := r.Params.Filter; filter != nil && filter.Lag > 0 {
-				text += " It also gives each subagent a lag of its own."
-			}
-			found.Add(api.DoubtOlderGateway, text+" Upgrade the gateway.", words.ListGateways.With())
 		}
 	}
 }

@@ -73,39 +73,10 @@ func TestReviewDoubts_AFilterOfToolCallsIsDoubtedWhenAnAgentAvoidsTheProxy(t *te
 	c.Started = now
 	c.Cfg.Now = func() time.Time { return now }
 	lapses := []order.ReviewLapse{{Cause: order.LapsePrechecked, Count: 1}}
-	c.noteLapses(s, &order.Beat{Gateway: "gw-1", Hits: map[string]order.Hits{"c-1": {Lapses: lapses}}}, now)
+	c.noteLapses(s, &order.Beat{Protocol: order.Protocol, Gateway: "gw-1", Hits: map[string]order.Hits{"c-1": {Lapses: lapses}}}, now)
 	var found Findings
-	c.addReviewDoubts(s, &found, record, nil)
+	c.addReviewDoubts(s, &found, record)
 	if len(found.doubts) != 1 || found.doubts[0].Code != api.DoubtUnreviewed {
 		t.Errorf("the doubts are %+v, want only unreviewed", found.doubts)
-	}
-}
-
-func TestHookDoubts_AnOlderPrecheckCannotReportAgentsThatAvoidTheProxy(t *testing.T) {
-	t.Parallel()
-	calls := &correction.Filter{Direction: "output", In: []string{correction.InToolCalls}}
-	for name, tc := range map[string]struct {
-		filter   *correction.Filter
-		features []string
-		precheck bool
-		want     bool
-	}{
-		"an older precheck":   {calls, nil, true, true},
-		"a current precheck":  {calls, []string{order.FeatureReviewLapses}, true, false},
-		"older full hooks":    {calls, nil, false, false},
-		"a filter of prompts": {&correction.Filter{Direction: "input"}, nil, true, false},
-	} {
-		p := &registry.Point{Gateway: "gw-1"}
-		p.Features = tc.features
-		p.Endpoints = []order.Endpoint{{Type: order.EndpointProxy}, order.NewAgentHooks(tc.precheck)}
-		c := New(&core.Core{}, nil, registry.New(nil))
-		c.registry.Add(p)
-		record := &state.Record{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}
-		record.Scope.All = true
-		var found Findings
-		c.addHookDoubts(state.New(), &found, record, c.registry.Ordered())
-		if found.Has(api.DoubtOlderGateway) != tc.want {
-			t.Errorf("%s: the doubts are %+v", name, found.doubts)
-		}
 	}
 }

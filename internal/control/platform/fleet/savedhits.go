@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
@@ -83,28 +82,11 @@ func (c *Service) ListFormerUnchecked() []api.Point {
 
 // noteHits takes in the counts of a heartbeat. The caller holds mu for writing.
 func (c *Service) noteHits(s *state.State, p *registry.Point, b *order.Beat, now time.Time) {
-	markUntriedFilters(s, b)
 	c.hits.NoteUnchecked(b, p.UncheckedCalls, knownCorrections{s}, core.UTC(now))
 	c.hits.Add(b, p.Group, knownCorrections{s}, core.UTC(now))
 	state.LimitEnded(s, c.hits.Totals)
 	if b.IsFinal {
 		c.saveHitsSoon()
-	}
-}
-
-// markUntriedFilters corrects the counts of a gateway of release 0.6 or earlier, which calls no classifier in shadow mode
-// and counts every request in the filter's scope as a match.
-func markUntriedFilters(s *state.State, b *order.Beat) {
-	for id, hits := range b.Hits {
-		r := s.Correction(id)
-		if r == nil || hits.Calls == 0 || hits.Checked > 0 || r.Mode != correction.Shadow && b.Mode != order.ModeObserve {
-			continue
-		}
-		f := r.Params.Filter
-		if f != nil && f.Detector != correction.DetectorPatterns && !f.NamesBuiltin() && !f.UsesFingerprint() && !f.ReviewsSessions() {
-			b.Hits[id] = order.Hits{Unchecked: hits.Calls}
-			delete(b.Shadows, id)
-		}
 	}
 }
 

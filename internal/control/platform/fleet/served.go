@@ -120,25 +120,10 @@ func (c *Service) takeServed(p *registry.Point, now time.Time) {
 		return
 	}
 	for _, report := range change.SelectFresh(c.takenReports[p.Gateway], p.Served) {
-		if fillConfigured(p, &report) && c.sightings.Add(report, now) {
+		isServed := slices.ContainsFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == report.Model })
+		if isServed && c.sightings.Add(report, now) {
 			c.sightingChanges++
 		}
 	}
 	c.takenReports[p.Gateway] = p.Served
-}
-
-// fillConfigured adds the configured version to the report of an older gateway. It returns false if the requested
-// name does not show which version that is.
-func fillConfigured(p *registry.Point, report *order.ServedVersion) bool {
-	i := slices.IndexFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == report.Model })
-	if report.Configured != "" || i < 0 {
-		return i >= 0
-	}
-	m := &p.Names()[i]
-	if version := m.Versions[report.Requested]; version != "" {
-		report.Configured = version
-		return true
-	}
-	report.Configured = m.Current
-	return report.Requested == m.Name || slices.Contains(m.Aliases, report.Requested) || len(p.Versions[m.Name]) <= 1
 }

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -61,12 +62,10 @@ func (c *Service) Baseline(ctx context.Context, models []string, from, until tim
 		Period:  registry.Period{Since: from, Until: until},
 	}
 	answers, err := registry.Ask(ctx, c.registry, question, func(_ string, a *order.Traffic) registry.Extent {
-		switch {
-		case a.Baseline != nil:
-			sum.Add(a.Baseline)
-		case a.Why == "":
-			return registry.Extent{Kind: api.GapTooOld, Why: registry.WhyTooOld}
+		if a.Baseline == nil {
+			return registry.Extent{Why: cmp.Or(a.Why, "its answer does not fit the question")}
 		}
+		sum.Add(a.Baseline)
 		return registry.Extent{Why: a.Why}
 	})
 	return sum, answers.Gaps, err

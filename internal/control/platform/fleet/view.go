@@ -116,7 +116,6 @@ func (c *Service) viewInDetail(s *state.State, op *state.Operator, id string) (a
 	}
 	v := c.ViewFor(s, op, r)
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(s.ListsPseudonyms))...)
 		v.Unreached = c.findUnreached(s, r)
 		v.OtherTraffic = c.DescribeOtherTraffic(s, &r.Correction)
 	}

@@ -68,7 +68,7 @@ func (n *ModelNames) newEntry(m *api.Model) *effect.Entry {
 func addReported(e *effect.Entry, m *order.ModelNames, channels []effect.Channel) {
 	e.Format = cmp.Or(e.Format, m.Format)
 	e.Account = cmp.Or(e.Account, m.Account)
-	e.ChatOnly = e.ChatOnly || m.ChatOnly // An older gateway forwards other requests, but the provider rejects them.
+	e.ChatOnly = e.ChatOnly || m.ChatOnly
 	e.IgnoresSchemas = e.IgnoresSchemas || m.IgnoresSchemas
 	e.BaseVersion = cmp.Or(e.BaseVersion, m.BaseVersion)
 	e.Former = cmp.Or(e.Former, m.Former)
@@ -88,15 +88,13 @@ func chooseCurrentVersion(configured string, reports []*order.ModelNames) string
 	return reports[0].Current
 }
 
-// agreedPrices returns the price of each model on which gateways agree. Older gateways only say
-// which models have no price.
+// agreedPrices returns the price of each model on which gateways agree.
 func agreedPrices(points map[string]*Point) map[string]*order.Price {
 	prices := map[string]*order.Price{}
 	for _, p := range points {
 		for i := range p.names {
 			m := &p.names[i]
 			switch others, seen := prices[m.Name]; {
-			case m.Price == nil && !slices.Contains(p.Unpriced, m.Name):
 			case !seen:
 				prices[m.Name] = m.Price
 			case !samePrice(others, m.Price):

@@ -21,9 +21,6 @@ const (
 
 	// defaultRecordKeep is assumed for a gateway that does not report its gateway.record.keep.
 	defaultRecordKeep = 24 * time.Hour
-
-	// WhyTooOld is the reason of a gap of the kind api.GapTooOld.
-	WhyTooOld = "the gateway runs an older version of Andon that does not support this query"
 )
 
 // Store is a kind of records that each gateway keeps for itself.
@@ -116,19 +113,13 @@ func explainUnaskable(s *state.State, p *Point, q *Question, now time.Time) (kin
 		return api.GapDeparted, "the gateway has left, and took its " + q.About.String() + " with it"
 	}
 	hasLease := now.Before(p.Lease)
-	knowsQuestion := q.Needs == nil || q.Needs(p)
-	knowsStore := q.About != Transcripts || p.Knows != nil && p.Knows.Transcripts != ""
 	switch {
-	case p.Seen.IsZero() && (!hasLease || !knowsQuestion || !knowsStore): // Only a heartbeat tells what it knows.
+	case p.Seen.IsZero() && (!hasLease || q.About == Transcripts): // Only a heartbeat tells whether it records them now.
 		return api.GapDisconnected, "the gateway has not connected since the control plane started"
 	case !hasLease:
 		return api.GapDisconnected, "the gateway has been disconnected since " + p.Seen.UTC().Format(time.RFC3339)
-	case !knowsStore:
-		return api.GapTooOld, "the gateway runs an older version of Andon that cannot record transcripts"
 	case q.About == Transcripts && !p.RecordsTranscripts(s):
 		return api.GapOther, "the gateway does not record transcripts"
-	case !knowsQuestion:
-		return api.GapTooOld, WhyTooOld
 	}
 	return "", ""
 }

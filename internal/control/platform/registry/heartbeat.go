@@ -34,7 +34,7 @@ func (c *Service) ReadHeartbeat(m bus.Msg) (b order.Beat, ok bool) {
 		return b, false
 	}
 	b.Reveal()
-	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists || !areValidEndpoints(b.Endpoints) || !areValidIssuers(b.Issuers) {
+	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists || !areValidEndpoints(b.Endpoints) || !areValidIssuers(b.Issuers) {
 		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
 		return b, false
 	}
@@ -122,7 +122,7 @@ func (c *Service) noteNewProcess(p *Point, boot string, now time.Time) {
 
 // noteDescription stores a gateway's release, settings and models.
 func (c *Service) noteDescription(p *Point, b *order.Beat, now time.Time) {
-	described := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(b), Abilities: readAbilities(b)}
+	described := entry.PointBody{Name: b.Gateway, Version: b.Version, Protocol: b.Protocol, Models: b.Models, Setup: change.ReadSetup(b), Abilities: readAbilities(b)}
 	described.Issuers = b.Issuers
 	described.RecordStore = p.readRecordStore(b, now)
 	if !p.same(described) {
@@ -160,14 +160,10 @@ func (p *Point) noteReports(b *order.Beat) {
 	p.Unpriced = b.Unpriced
 	p.SpreadSessions = b.SpreadSessions
 	p.Hits = b.Hits
-	p.Shadows = b.Shadows
 	p.PinMismatches = keepFirst(b.PinMismatches, order.MaxPinMismatches)
 	p.Served = keepFirst(b.Served, order.MaxServedVersions)
 	p.PromptChanges = slicesx.Map(keepFirst(b.PromptChanges, order.MaxPromptChanges), change.DescribePrompt)
 	p.Probing = b.Probing
-	if !slices.Contains(b.Features, order.FeatureProbes) {
-		p.Probing = nil
-	}
 	p.UncheckedCalls = b.UncheckedCalls
 	if len(p.UncheckedCalls.Request) > maxNotice {
 		p.UncheckedCalls.Request = ""

@@ -71,7 +71,7 @@ func (p *Point) draftModeChanges(s *state.State, now time.Time) (drafts []core.D
 	if len(drafts) > 0 || p.Known {
 		return drafts
 	}
-	// An older gateway reports no changes, and neither does one that starts to enforce with a new data folder.
+	// A gateway that starts to enforce with a new data folder reports no change.
 	described := s.Points[p.Gateway]
 	if observed := described != nil && described.Observes; observed != p.Observes {
 		drafts = append(drafts, core.Draft{Kind: entry.TypeModeChanged, Body: entry.ModeBody{Name: p.Gateway, Mode: p.Mode(), Usual: p.joinsObservers(s)}})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"andon/correction"
 	"andon/internal/lib/sensitive"
 	"andon/order"
 )
@@ -33,5 +32,5 @@ func MonitorOf(points []*Point, name string) (sum order.Monitor) {
 
 // HasDetector reports whether the gateway has a configured or built-in detector of this name.
 func (p *Point) HasDetector(name string) bool {
-	return slices.Contains(p.Detectors, name) || sensitive.IsDetector(name) && slices.Contains(p.Features, correction.NeedsBuiltin)
+	return slices.Contains(p.Detectors, name) || sensitive.IsDetector(name)
 }

@@ -70,14 +70,13 @@ type Point struct {
 	Unpriced       []string // models without a price
 	SpreadSessions int      // agent sessions that have alternated between gateways
 
-	Knows          *order.Knows              // what it knows about its callers; nil if nothing
-	Probing        *order.Probing            // how probes reach it; nil if it must get none
-	Output         *order.OutputTotals       // nil if the gateway is too old
+	Knows          *order.Knows   // what it knows about its callers; nil if nothing
+	Probing        *order.Probing // how probes reach it; nil if it must get none
+	Output         *order.OutputTotals
 	Versions       map[string][]string       // by model
 	Lists          map[string]order.ListHeld // by name
 	Stages         map[string]order.Stage    // by name
 	Hits           map[string]order.Hits     // by correction, counted since Started
-	Shadows        map[string]int64          // requests that corrections in shadow mode would have affected
 	PinMismatches  []order.PinMismatch       // pins for which another model has answered
 	Overload       *order.Overload
 	Monitors       []order.Monitor
@@ -99,16 +98,11 @@ type Point struct {
 // Boot returns the id of the gateway's process; "" before its first heartbeat.
 func (p *Point) Boot() string { return p.boot }
 
-// Started returns when the gateway's process started, by its own clock. It is zero for an older gateway.
+// Started returns when the gateway's process started, by its own clock.
 func (p *Point) Started() time.Time { return p.started }
 
-// LacksCopilotHook reports whether the gateway is too old to have the route of Copilot CLI among its agent hooks.
-func (p *Point) LacksCopilotHook() bool {
-	return !slices.Contains(p.Features, order.FeatureCopilotHooks)
-}
-
-// ReadsScripts reports whether the gateway ends a response whose script names a disabled tool.
-func (p *Point) ReadsScripts() bool { return slices.Contains(p.Features, order.FeatureScripts) }
+// RecordsRequests reports whether the gateway's last heartbeat said that it keeps request records.
+func (p *Point) RecordsRequests() bool { return p.Knows != nil && p.Knows.RecordKeepSeconds > 0 }
 
 // Names returns the names of the models that the gateway has reported. They must not be changed.
 func (p *Point) Names() []order.ModelNames { return p.names }
@@ -168,7 +162,7 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 }
 
 func (p *Point) same(d entry.PointBody) bool {
-	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup) &&
+	return p.Name == d.Name && p.Version == d.Version && p.Protocol == d.Protocol && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup) &&
 		p.Abilities.Same(d.Abilities) && p.RecordStore == d.RecordStore && slices.EqualFunc(p.Issuers, d.Issuers, order.Issuer.Equal)
 }
 

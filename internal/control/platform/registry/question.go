@@ -20,10 +20,6 @@ type Question struct {
 	Body    any           // It is sent as JSON, or unchanged if it is a []byte.
 	Within  time.Duration // It only passes if a gateway is silent. If it is zero, only the context ends the wait.
 
-	// Needs reports whether a gateway's release knows the question. It is called under the state's lock. If it is nil,
-	// every release does.
-	Needs func(*Point) bool
-
 	About  Store  // the records that answer the question
 	Period Period // zero for a question about the present, to which lost records do not matter
 
@@ -38,17 +34,6 @@ type Question struct {
 	To string
 
 	MaxBytes int // the limit on each answer, if it is not zero
-}
-
-// KnowsRequests is the Question.Needs of order.RequestsAsk and order.TrafficAsk.
-func KnowsRequests(p *Point) bool { return p.Knows != nil && p.Knows.Requests }
-
-// KnowsRelated is the Question.Needs of order.TraitsAsk, order.LikeAsk and order.NameAsk.
-func KnowsRelated(p *Point) bool { return p.Knows != nil && p.Knows.Related }
-
-// HasFeature returns the Question.Needs of a question that came with a feature.
-func HasFeature(feature string) func(*Point) bool {
-	return func(p *Point) bool { return slices.Contains(p.Features, feature) }
 }
 
 // Extent is what an answer says about its own completeness. The zero value means that it is complete.

@@ -10,11 +10,6 @@ import (
 // This file is the control plane's only reader of the names in providers' responses. It follows the gateway's
 // catalog.Responder, with the names that gateways have reported.
 
-// ChecksResponses reports whether the gateway withholds the responses of stopped models, which came in release 0.7.
-func (p *Point) ChecksResponses() bool {
-	return slices.Contains(p.Features, correction.NeedsCovers)
-}
-
 // FindSnapshot returns the version of an entry that a name stands for. That is one of its configured versions, or a
 // dated snapshot of its model or of another of its names. ok is false for the entry's own names, for fine-tunes, and
 // for the names of other models.

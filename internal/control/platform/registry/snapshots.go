@@ -61,8 +61,7 @@ func (c *Service) CanRequest(p *Point, model, version string) bool {
 	if slices.Contains(p.Versions[model], version) || slices.ContainsFunc(p.Names(), isCurrent) {
 		return true
 	}
-	takesSnapshots := slices.Contains(p.Models, model) && slices.Contains(p.Features, correction.NeedsObservedPin)
-	return takesSnapshots && c.ModelNamesLocked().CanSelectSnapshot(model, version)
+	return slices.Contains(p.Models, model) && c.ModelNamesLocked().CanSelectSnapshot(model, version)
 }
 
 // NeedsConfiguring reports whether connected gateways serve a model, but none of them can request one of its versions.

@@ -52,14 +52,8 @@ func (c *Service) SplitRecords() *Split {
 	}
 	split := &Split{Cutoffs: order.Cutoffs{}}
 	c.View(func(*state.State) {
-		now := c.Cfg.Now()
-		for name, p := range c.Points {
-			isOlderRelease := now.Before(p.Lease) && !slices.Contains(p.Features, order.FeatureCutoffs)
-			if isOlderRelease { // It answers for all its records, also if it delivered some before a downgrade.
-				split.Cutoffs[name] = time.Time{}
-			} else {
-				split.Cutoffs[name] = c.deliveries.FindDeliveredUntil(name)
-			}
+		for name := range c.Points {
+			split.Cutoffs[name] = c.deliveries.FindDeliveredUntil(name)
 		}
 	})
 	return split

@@ -50,11 +50,8 @@ func (c *Service) CurrentVersions() map[string][]string {
 // FindConfiguredVersion returns the version that the gateway's configuration gives a model, or "". The caller holds mu.
 func (p *Point) FindConfiguredVersion(model string) string {
 	i := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model })
-	if i >= 0 && (p.names[i].Current != "" || p.names[i].Wire != "") {
+	if i >= 0 {
 		return p.names[i].Current
-	}
-	if listed := p.Versions[model]; len(listed) > 0 { // An earlier release only lists it first.
-		return listed[0]
 	}
 	return ""
 }

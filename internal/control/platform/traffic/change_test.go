@@ -4,51 +4,19 @@ import (
 	"testing"
 
 	"andon/api"
-	"andon/internal/control/platform/registry"
 	"andon/order"
 )
-
-func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
-	t.Parallel()
-	for _, ask := range []order.RequestsAsk{{Version: "v2", Limit: 5}, {Change: &order.ChangeFilter{}, Limit: 5}} {
-		var older registry.Extent
-		m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
-			older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
-			add(&order.Requests{Total: 7, Change: &order.ChangeCounts{Uncertain: 1}})
-			return nil, nil
-		})
-		if err != nil || m.Total != 7 || !m.UpperBound || older.Kind != api.GapTooOld {
-			t.Errorf("%+v, %+v, %v", m, older, err)
-		}
-	}
-}
 
 func TestGatherPage_AddsUpUncheckedResponses(t *testing.T) {
 	t.Parallel()
 	ask := order.RequestsAsk{Declined: true, Limit: 5}
-	var older registry.Extent
 	m, err := gatherPage(ask, 3, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
-		older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
 		acceptAnswer(&ask, &order.Requests{Total: 7, Unchecked: new(int64(2))}, add)
 		acceptAnswer(&ask, &order.Requests{Total: 1, Unchecked: new(int64(3))}, add)
 		return nil, nil
 	})
-	if err != nil || m.Total != 8 || m.Unchecked != 5 || older.Kind != api.GapTooOld {
-		t.Errorf("%+v, %+v, %v", m, older, err)
-	}
-}
-
-func TestGatherPage_AGatewayThatIgnoresTheToolIsAGap(t *testing.T) {
-	t.Parallel()
-	ask := order.RequestsAsk{Tool: "mcp__mailer__*", Limit: 5}
-	var older registry.Extent
-	m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
-		older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
-		acceptAnswer(&ask, &order.Requests{Total: 7, ToolsIncomplete: new(int64(2))}, add)
-		return nil, nil
-	})
-	if err != nil || m.Total != 7 || m.ToolsIncomplete != 2 || older.Kind != api.GapTooOld {
-		t.Errorf("%+v, %+v, %v", m, older, err)
+	if err != nil || m.Total != 8 || m.Unchecked != 5 {
+		t.Errorf("%+v, %v", m, err)
 	}
 }
 

@@ -98,7 +98,7 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
 	by := map[string]*order.ModelTraffic{}
 	countedSince := order.Cutoffs{}
-	question := registry.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Needs: registry.KnowsRequests, Period: registry.Period{Since: ask.Since}}
+	question := registry.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Period: registry.Period{Since: ask.Since}}
 	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Traffic) registry.Extent {
 		v.Lost += a.Lost
 		addCounts(by, a.Models, ask.Slots)

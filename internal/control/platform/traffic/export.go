@@ -155,7 +155,7 @@ func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, e
 
 // chooseGateways decides which gateways the export asks, and notes the gaps that are known without asking.
 func (x *export) chooseGateways() {
-	question := registry.Question{Needs: registry.KnowsRequests, Split: x.split}
+	question := registry.Question{Split: x.split}
 	if x.split != nil {
 		question.Period = x.findPeriod(recordQuery{ask: &x.ask, split: x.split})
 	}

@@ -154,18 +154,14 @@ func (c *Service) askGateways(ctx context.Context, q recordQuery, add func(*orde
 		Subject: order.SubjectRequests,
 		Body:    &ask,
 		Within:  max(cmp.Or(q.within, requestsTime), time.Duration(ask.BudgetMS)*time.Millisecond+answerTime),
-		Needs:   registry.KnowsRequests,
 		Only:    q.only,
 		Period:  c.findPeriod(q),
 		Split:   q.split,
 	}
-	if ask.HasOrgSenders() {
-		question.Needs = registry.HasFeature(order.FeatureOrgSenders)
-	}
 	read := func(gateway string, a *order.Requests) registry.Extent {
 		cutoff := ask.Cutoffs[gateway]
 		if ask.Export != nil && cutoff.IsZero() && c.mayLackEarlierRequests(gateway, a.Since) {
-			a.Deleted = true // A gateway knows only what it has deleted, and an older one does not report even that.
+			a.Deleted = true // A gateway knows only what it has deleted.
 		}
 		recordsSince := a.Since
 		if q.split != nil && (!a.Deleted || !a.Since.After(cutoff)) {
@@ -199,7 +195,7 @@ func clearExtent(a *order.Requests) {
 // listSources returns the gateways whose records can be read now, and why the others' cannot. Unless since is zero,
 // that includes the gateways that have left since then.
 func (c *Service) listSources(since time.Time) ([]string, []api.MissingRecord) {
-	return c.registry.ListAskable(registry.Question{Needs: registry.KnowsRequests, Period: registry.Period{Since: since}})
+	return c.registry.ListAskable(registry.Question{Period: registry.Period{Since: since}})
 }
 
 // findCreation returns when a correction was created, or the zero time if there is none with that ID.
@@ -218,9 +214,8 @@ func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Req
 		return registry.Extent{Why: a.Why}
 	}
 	extent := registry.Extent{Since: a.Since}
-	if lack := findUnsupported(ask, a); lack != "" {
-		extent.Kind = api.GapTooOld
-		extent.Why = "the gateway runs an older version of Andon that " + lack
+	if !fitsQuestion(ask, a) {
+		extent.Why = "its answer does not fit the question"
 		return extent
 	}
 	for i := range a.Requests {
@@ -245,33 +240,6 @@ func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Req
 	return extent
 }
 
-// findUnsupported says which part of a question an older gateway has ignored, or returns "".
-func findUnsupported(ask *order.RequestsAsk, a *order.Requests) string {
-	switch {
-	case ask.Report != nil && a.Report == nil:
-		return "has no reports. Upgrade the gateway to get reports"
-	case ask.Export != nil && a.Until.IsZero():
-		return "does not record response IDs"
-	case ask.Usage != nil && a.Usage == nil:
-		return "does not report usage"
-	case ask.Compare != nil && a.Comparison == nil:
-		return "does not compare the requests before and after a change"
-	case ask.Sessions != nil && a.Sessions == nil:
-		return "does not record agent sessions"
-	case (ask.Change != nil || ask.Version != "") && a.Change == nil:
-		return "does not record served versions and system prompts"
-	case ask.Declined && a.Unchecked == nil:
-		return "does not check whether the model declined"
-	case ask.Tool != "" && a.ToolsIncomplete == nil:
-		return "cannot search for the requests that called a tool"
-	case ask.Export == nil && a.TraceID != ask.TraceID:
-		return "does not record trace IDs"
-	case !ask.Until.IsZero() && a.Until.IsZero():
-		return "cannot end a period in the past"
-	}
-	return ""
-}
-
 // withoutCallers is an answer whose callers are skipped. They are most of it.
 type withoutCallers struct {
 	order.Requests
@@ -291,4 +259,13 @@ type skipped struct{}
 func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	_, err := d.ReadValue()
 	return err
+}
+
+// fitsQuestion reports whether an answer has the parts that its readers rely on.
+func fitsQuestion(ask *order.RequestsAsk, a *order.Requests) bool {
+	return (ask.Report == nil || a.Report != nil) &&
+		(ask.Usage == nil || a.Usage != nil) &&
+		(ask.Compare == nil || a.Comparison != nil) &&
+		(ask.Sessions == nil || a.Sessions != nil) &&
+		(ask.Change == nil && ask.Version == "" || a.Change != nil)
 }

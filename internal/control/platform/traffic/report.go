@@ -44,7 +44,6 @@ func (c *Service) getPointReport(cl *core.Call) (api.GatewayReport, error) {
 	sources, gaps := c.listSources(since)
 	var report *order.Report
 	if slices.Contains(sources, name) {
-		// Older gateways ignore Report and list requests instead. With Since, they have almost none to search.
 		ask := &order.RequestsAsk{Since: now, Limit: 1, BudgetMS: reportBudgetMS, Report: &order.ReportAsk{Gateway: name, Since: since.UTC()}}
 		query := recordQuery{ask: ask, only: []string{name}, within: reportTimeout}
 		gaps, err = c.askGateways(cl.R.Context(), query, func(a *order.Requests) { report = a.Report })

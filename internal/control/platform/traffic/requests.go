@@ -171,7 +171,6 @@ type merged struct {
 	mostCallers int64        // of one gateway
 	withCallers int          // gateways
 	hasUnnamed  bool         // A gateway has not named all its callers.
-	hasUnknown  bool         // Such a gateway is too old to send a sketch.
 }
 
 func (m *merged) add(a *order.Requests) {
@@ -214,7 +213,6 @@ func (m *merged) add(a *order.Requests) {
 	m.mostCallers = max(m.mostCallers, a.Distinct)
 	if a.Distinct > int64(len(a.Callers)) {
 		m.hasUnnamed = true
-		m.hasUnknown = m.hasUnknown || a.AllCallers == nil
 	}
 	if a.AllCallers != nil {
 		m.allCallers.Merge(a.AllCallers)
@@ -234,7 +232,7 @@ func (m *merged) countCallers() (count int64, isEstimated bool) {
 		m.allCallers.Add(caller.Hash())
 	}
 	count, isExact := m.allCallers.Count()
-	return max(count, named, m.mostCallers), !isExact || m.hasUnknown
+	return max(count, named, m.mostCallers), !isExact
 }
 
 // page returns the answer with at most limit requests.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
@@ -71,18 +70,5 @@ func TestOnlyCompleteCountsAreKeptLonger(t *testing.T) {
 		if n := len(missing); !slices.Equal(got, []int{1, 1, 1 + n, 2 + n, 3 + n}) {
 			t.Errorf("with %d gateways missing, they were asked %v times", n, got)
 		}
-	}
-}
-
-func TestGatherPage_DiscardsGatewaysThatIgnoreTheTraceID(t *testing.T) {
-	t.Parallel()
-	var older registry.Extent
-	m, err := gatherPage(order.RequestsAsk{TraceID: "0a", Limit: 10}, 2, func(q *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
-		add(&order.Requests{Gateway: "gw-1", TraceID: q.TraceID, Total: 1, Requests: []order.RecordedRequest{{ID: "traced"}}})
-		older = acceptAnswer(q, &order.Requests{Gateway: "gw-2", Total: 1, Requests: []order.RecordedRequest{{ID: "unrelated"}}}, add)
-		return nil, nil
-	})
-	if err != nil || m.Total != 1 || len(m.Requests) != 1 || m.Requests[0].ID != "traced" || older.Kind != api.GapTooOld {
-		t.Errorf("page %+v, older gateway %+v, error %v", m.RequestList, older, err)
 	}
 }

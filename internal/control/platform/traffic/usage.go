@@ -65,8 +65,7 @@ func countSlots(since, now time.Time, width time.Duration) (int, error) {
 	return slots, nil
 }
 
-// sumUsage merges the sums of ClickHouse and the gateways. The question is a variant of the one for
-// requests, because the bus of an older control plane would not let gateways subscribe to a new subject.
+// sumUsage merges the sums of ClickHouse and the gateways.
 func (c *Service) sumUsage(ctx context.Context, q recordQuery, now time.Time) (*Usage, error) {
 	ask := q.ask
 	matched := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}

@@ -246,7 +246,7 @@ func (c *Service) recordConformanceCheck(cl *core.Call, x api.ConformanceOutcome
 // findCheckedGateways returns the gateways that recorded a request to which the check's stop applied,
 // and those that cannot say. The stop's ID tells this run from others without comparing clocks.
 func (c *Service) findCheckedGateways(ctx context.Context, id string) (names []string, missing []api.MissingRecord, err error) {
-	question := registry.Question{Subject: order.SubjectRequests, Within: checkRecordsTimeout, Needs: registry.KnowsRequests,
+	question := registry.Question{Subject: order.SubjectRequests, Within: checkRecordsTimeout,
 		Body: order.RequestsAsk{Model: conformance.Model, Correction: drill.CheckStopID(id), Limit: 1}}
 	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Requests) registry.Extent {
 		if a.Total > 0 {

@@ -57,16 +57,14 @@ func (c *client) targets(ctx context.Context) []halt.Target {
 			wg.Go(func() {
 				t := &some[i]
 				r, err := c.probes.Route(ctx, t.Name)
-				switch {
-				case errors.Is(err, probes.ErrTooOld):
-					t.Problem = "the gateway's release is too old for drills; upgrade the gateway"
-				case err != nil:
+				if err != nil {
 					t.Problem = err.Error()
-				default:
-					mu.Lock()
-					defer mu.Unlock()
-					c.routes[t.Name], t.Via = r, r.Via
+					return
 				}
+				mu.Lock()
+				defer mu.Unlock()
+				c.routes[t.Name] = r
+				t.Via = r.Via
 			})
 		}
 		wg.Wait()
@@ -88,7 +86,7 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 
 func listHookWires(p *registry.Point) (wires []string) {
 	for _, e := range p.Endpoints {
-		wires = append(wires, slicesx.Map(probe.ListHooks(e, p.LacksCopilotHook()), probe.HookWire)...)
+		wires = append(wires, slicesx.Map(probe.ListHooks(e), probe.HookWire)...)
 	}
 	return wires
 }

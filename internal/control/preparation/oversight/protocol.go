@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"andon/api"
 	"andon/authority"
@@ -44,13 +43,12 @@ func (r *report) addPublicProtocol() {
 // listAvailableKinds returns the kinds of correction that every gateway of a model says it can enforce.
 func (r *report) listAvailableKinds(m *plan.Model) (kinds []string) {
 	gateways := slicesx.Filter(r.seen.Gateways, func(g plan.Gateway) bool { return slices.ContainsFunc(g.Models, m.Called) })
+	isLimited := func(g plan.Gateway) bool { return g.Limits != "" || g.IsUnheard }
+	if len(gateways) == 0 || slices.ContainsFunc(gateways, isLimited) {
+		return nil
+	}
 	for _, info := range correction.Catalogue() {
-		lacks := func(g plan.Gateway) bool {
-			return g.Limits != "" || !slices.ContainsFunc(g.Features, func(feature string) bool { return strings.HasPrefix(feature+".", string(info.Kind)+".") })
-		}
-		if len(gateways) > 0 && !slices.ContainsFunc(gateways, lacks) {
-			kinds = append(kinds, nameKind(string(info.Kind)))
-		}
+		kinds = append(kinds, nameKind(string(info.Kind)))
 	}
 	return kinds
 }

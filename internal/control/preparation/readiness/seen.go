@@ -74,7 +74,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 		for _, name := range slices.Sorted(maps.Keys(c.registry.Points)) {
 			p := c.registry.Points[name]
 			g := plan.Gateway{Name: name, State: p.State(now, s.Revision), Revision: p.Revision,
-				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
+				IsUnheard: !p.HasDescription(), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
 			g.IsEphemeral = s.Join.Credentials[name].Ephemeral()
 			g.AnswersHooks = slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook)
 			if can := c.fleet.Abilities(s, p); can.MayHaveGaps() {

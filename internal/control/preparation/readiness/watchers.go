@@ -11,7 +11,7 @@ import (
 )
 
 // observeWatchers returns the monitors of the live gateways and the usage sources, each with its present
-// trouble. The result is never nil, which would mean an older control plane. The caller holds mu.
+// trouble. The caller holds mu.
 func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher {
 	failingOn := map[string][]string{} // by monitor: the gateways where its classifier fails
 	for _, p := range c.registry.Live() {

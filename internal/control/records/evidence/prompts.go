@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/records/transcripts"
 	"andon/internal/control/state"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/sensitive"
@@ -156,7 +154,7 @@ func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTransc
 
 // keepPrompts stores prompts that have the same users in one file. If it cannot, it says why.
 func (c *Service) keepPrompts(prompts []*recordedPrompt, kept *keptTranscripts, keyErr error) (why string) {
-	if keyErr != nil && !errors.Is(keyErr, transcripts.ErrOlderGateways) { // An upgrade that is not finished must not lose evidence.
+	if keyErr != nil {
 		return keyErr.Error()
 	}
 	steps := slicesx.Map(prompts, func(p *recordedPrompt) order.TranscriptStep {

@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -153,7 +152,7 @@ func (c *Service) keepSession(ctx context.Context, session correction.Session, k
 	if kept.key == nil {
 		kept.key, err = c.transcripts.CreateSnapshotKey(ctx, &all)
 	}
-	if err != nil && !errors.Is(err, transcripts.ErrOlderGateways) { // An upgrade that is not finished must not lose evidence.
+	if err != nil {
 		kept.addGap("", "the transcript of "+name+" was left out, because "+err.Error())
 		return
 	}

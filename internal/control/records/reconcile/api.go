@@ -35,7 +35,7 @@ func (c *Service) listRecovered(cl *core.Call) (api.RecoveredList, error) {
 		for _, i := range s.Unseen() {
 			item := *i
 			item.Approval = askedToDrop(s, i)
-			item.Beside, item.StandIn = otherForm(s, i)
+			item.Beside = beside(s, i)
 			item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || s.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 			if i.Kind == state.RecoveredCorrection {                                                                                               // as it is now: its share may have changed
 				cor := &s.Correction(i.ID).Correction
@@ -105,7 +105,7 @@ func (c *Service) adoptRecovered(cl *core.Call, b api.Lift) (api.Recovered, erro
 			return nil, err
 		}
 		item = *i
-		item.Beside, _ = otherForm(s, i)
+		item.Beside = beside(s, i)
 		body := entry.KeptOnBody{ID: i.ID, Reason: b.Reason}
 		switch i.Kind {
 		case state.RecoveredCorrection:

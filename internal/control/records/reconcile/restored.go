@@ -23,7 +23,6 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 	full := fleet.Full(s)
 	var names map[string]string
 	b.Lists, names = newerLists(s, held)
-	markPseudonyms(s, held, b.Lists)
 	for _, l := range b.Lists {
 		full.Lists = withList(full.Lists, l)
 	}
@@ -89,7 +88,7 @@ func withList(lists []order.ListRef, l order.ListRef) []order.ListRef {
 // forgottenCorrections returns those of kept that still matter, as the ledger will store them.
 func forgottenCorrections(s *state.State, held *order.State, kept []*correction.Correction, now time.Time) (out []correction.Correction) {
 	for _, c := range kept {
-		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) || onlyStandsIn(s, held, c) {
+		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) {
 			continue
 		}
 		next := *c.Keeping(func(*correction.Clause) bool { return false }) // no gate would watch its stages
@@ -97,9 +96,6 @@ func forgottenCorrections(s *state.State, held *order.State, kept []*correction.
 		// added with a new id, so that both apply and each can be dropped alone.
 		for s.Correction(next.ID) != nil {
 			next.ID = order.Suffixed(next.ID, held.Revision, correction.MaxValueBytes)
-		}
-		if next.ID != c.ID && !slices.Contains(next.Needs, correction.NeedsSharedDraw) {
-			next.Needs = append(slices.Clip(next.Needs), correction.NeedsSharedDraw)
 		}
 		if !overtaken(s, &next, held.IssuedAt) {
 			out = append(out, next)

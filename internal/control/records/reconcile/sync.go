@@ -62,8 +62,8 @@ func (c *Service) orderKeys() []order.PublicKey {
 	})
 }
 
-// sealUsers keeps the user IDs of recovered API keys out of the ledger, if that is turned on. An older gateway has
-// them in plain text. The caller must not hold mu.
+// sealUsers keeps the user IDs of recovered API keys out of the ledger, if that is turned on. The disk of an early
+// release has them in plain text. The caller must not hold mu.
 func (c *Service) sealUsers(keys []order.Key) (err error) {
 	pseudonymizer := c.registry.Pseudonymizer()
 	if pseudonymizer == nil || pseudonymizer.Own == nil || !pseudonymizer.IsShared() {

@@ -3,7 +3,6 @@ package requeststore
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"andon/internal/domain/record"
 	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/timex"
-	"andon/order"
 )
 
 const (
@@ -116,7 +114,7 @@ func (d *delivery) noteGateways(s *state.State) {
 		}
 		// HasDeliveredAll compares times with the ledger's, so a disk delivers only once the ledger has it.
 		recorded := s.Points[name]
-		if recorded == nil || recorded.RecordStore != point.RecordStore || !slices.Contains(point.Features, order.FeatureRecordDelivery) {
+		if recorded == nil || recorded.RecordStore != point.RecordStore || !point.RecordsRequests() {
 			continue
 		}
 		lags[name] = d.lags[name]

@@ -22,12 +22,11 @@ const (
 
 // The reasons for gaps in a gateway's period.
 const (
-	whyOlderGateway = "the gateway runs an older version of Andon, which does not report all lost transcripts, and shortens steps for a detector"
-	whyEvicted      = "sessions were deleted early to make room. To keep more, raise gateway.record.transcripts.disk"
-	whyReplaced     = "its earlier transcripts are lost, because it was started with an empty or different disk"
-	whyInterrupted  = "recording was turned off for some time"
-	whyTooEarly     = "recording began then, or older transcripts have been deleted"
-	whyEmpty        = "the gateway has no transcripts of any period"
+	whyEvicted     = "sessions were deleted early to make room. To keep more, raise gateway.record.transcripts.disk"
+	whyReplaced    = "its earlier transcripts are lost, because it was started with an empty or different disk"
+	whyInterrupted = "recording was turned off for some time"
+	whyTooEarly    = "recording began then, or older transcripts have been deleted"
+	whyEmpty       = "the gateway has no transcripts of any period"
 )
 
 // gatewayAccount is what is known about one gateway's transcripts when it has listed all its sessions.
@@ -45,7 +44,7 @@ func (c *Service) addCoverage(result *api.TranscriptMatches, since, now time.Tim
 		var keptSince time.Time
 		for name, last := range listed {
 			if last.Coverage == nil {
-				result.Missing = append(result.Missing, api.MissingRecord{Gateway: name, Kind: api.GapTooOld, Why: whyOlderGateway})
+				result.Missing = append(result.Missing, api.MissingRecord{Gateway: name, Kind: api.GapOther, Why: "the gateway has not said which transcripts it lacks"})
 				continue
 			}
 			account := gatewayAccount{name: name, last: last, history: s.RecordingHistories[name]}

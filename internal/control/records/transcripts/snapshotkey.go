@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/core"
-	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -28,9 +26,6 @@ type SnapshotKey struct {
 	Encrypted []byte
 }
 
-// ErrOlderGateways means that a transcript comes only from gateways that cannot encrypt a copy, and that no other did.
-var ErrOlderGateways = errors.New("the gateways are too old to encrypt a transcript")
-
 // CreateSnapshotKey gets a new key from a gateway, preferably from one that has recorded the transcript.
 func (c *Service) CreateSnapshotKey(ctx context.Context, all *Collected) (*SnapshotKey, error) {
 	return c.CreateKeyAt(ctx, all.gateways)
@@ -41,9 +36,6 @@ func (c *Service) CreateKeyAt(ctx context.Context, gateways []string) (*Snapshot
 	key, gaps := c.askForKey(ctx, order.TranscriptAsk{NewKey: true}, gateways)
 	if key != nil {
 		return key, nil
-	}
-	if !slices.ContainsFunc(gateways, c.mayHaveSnapshotKeys) {
-		return nil, ErrOlderGateways
 	}
 	return nil, errors.New("no gateway could encrypt it (" + describeKeyGaps(gaps) + ")")
 }
@@ -78,9 +70,6 @@ func (c *Service) askForKey(ctx context.Context, ask order.TranscriptAsk, prefer
 }
 
 func (c *Service) askGatewayForKey(ctx context.Context, gateway string, ask order.TranscriptAsk) (key *SnapshotKey, why string) {
-	if !c.mayHaveSnapshotKeys(gateway) {
-		return nil, "the gateway runs an older version of Andon"
-	}
 	answer, gap := c.askGateway(ctx, gateway, ask)
 	if answer == nil {
 		return nil, gap.Why
@@ -101,14 +90,6 @@ func (c *Service) askGatewayForKey(ctx context.Context, gateway string, ask orde
 		return nil, invalid
 	}
 	return &SnapshotKey{AEAD: aead, Gateway: gateway, Encrypted: answer.Key.Encrypted}, ""
-}
-
-// mayHaveSnapshotKeys is false only for a gateway that is known to be too old. One that has just left may be new.
-func (c *Service) mayHaveSnapshotKeys(gateway string) bool {
-	return core.Read(c.Core, func(*state.State) bool {
-		p := c.registry.Points[gateway]
-		return p == nil || slices.Contains(p.Features, order.FeatureSnapshotKeys)
-	})
 }
 
 func describeKeyGaps(gaps []api.MissingRecord) string {

@@ -145,20 +145,14 @@ func compareTotals(a, b Total) int {
 func (c *Service) requestDelivery(ctx context.Context, until time.Time, within time.Duration) ([]api.MissingRecord, error) {
 	answers, err := registry.Ask[order.Traffic](ctx, c.registry, registry.Question{
 		Subject: order.SubjectTraffic,
-		Body:    order.TrafficAsk{Deliver: true, Since: c.Cfg.Now(), Slot: 10, Slots: 1}, // Older gateways count this slot.
+		Body:    order.TrafficAsk{Deliver: true},
 		Within:  within,
-		Needs:   registry.HasFeature(order.FeatureDelivery),
 		Skip:    c.listDelivered(until),
 	}, nil)
 	gaps := answers.Gaps
 	c.View(func(*state.State) { // A gateway can have shut down instead of answering.
 		gaps = slices.DeleteFunc(gaps, func(g api.MissingRecord) bool { return c.hasDelivered(g.Gateway, until) })
 	})
-	for i := range gaps {
-		if gaps[i].Kind == api.GapTooOld {
-			gaps[i].Why = "the gateway runs an older version of Andon, and may not have reported its latest requests yet"
-		}
-	}
 	return gaps, err
 }
 

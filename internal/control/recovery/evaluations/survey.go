@@ -215,7 +215,6 @@ func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, dete
 		{" that serves the fix also serves " + k.IncidentVersion, func(p *registry.Point) bool {
 			return !w.setup.OldServed || c.registry.CanRequest(p, k.Model, k.IncidentVersion)
 		}},
-		{" that serves these model versions is new enough to run evals", func(p *registry.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
 		{" that could run the eval has the detector " + detector, func(p *registry.Point) bool { return detector == "" || p.HasDetector(detector) }},
 		{" that could run the eval enforces the corrections in fix.keep yet", func(p *registry.Point) bool { return p.Revision >= least }},
 	} {

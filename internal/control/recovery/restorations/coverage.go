@@ -142,28 +142,16 @@ func (c *Service) warnOfIdleJudges(s *state.State, r *recovery.Record) (warnings
 	return warnings
 }
 
-// warnOfGatewaysWithoutJudges names the gateways that obey stages, but cannot run the restoration's judges.
+// warnOfGatewaysWithoutJudges names the gateways that cannot run the restoration's judges.
 func (c *Service) warnOfGatewaysWithoutJudges(r *recovery.Record) (warnings []string) {
-	var old []string
 	lacking := map[string][]string{} // gateways, by eval
 	for _, p := range c.registry.Ordered() {
-		if len(r.Judges) == 0 || !p.KnowsStages() {
-			continue
-		}
-		if !p.KnowsJudges() {
-			old = append(old, p.Gateway)
-			continue
-		}
 		for _, judge := range r.Judges {
 			detector := judge.Filter.Detector
 			if detector != correction.DetectorPatterns && !p.Seen.IsZero() && !p.HasDetector(detector) {
 				lacking[judge.Eval] = append(lacking[judge.Eval], p.Gateway)
 			}
 		}
-	}
-	if len(old) > 0 {
-		warnings = append(warnings, "Some gateways are too old to check responses with an eval's judge ("+words.Few(old, shownNames)+
-			"). They keep restricting the callers of each stage until it has passed on the other gateways.")
 	}
 	for _, eval := range recovery.ListEvals(r.Judges) {
 		if len(lacking[eval]) > 0 {

@@ -94,13 +94,12 @@ func TestCoverage_NamesNoModelThatStaysStopped(t *testing.T) {
 func TestCoverage_NamesGatewaysThatCannotJudge(t *testing.T) {
 	f := newFixture(t)
 	f.restore(threeSteps)
-	f.beat(order.Beat{Gateway: "gw-old"})
-	f.beat(order.Beat{Gateway: "gw-bare", Features: correction.KnownNeeds()})
-	f.beat(order.Beat{Gateway: "gw-good", Features: correction.KnownNeeds(), Detectors: []string{"harm"}})
+	f.beat(order.Beat{Gateway: "gw-bare"})
+	f.beat(order.Beat{Gateway: "gw-good", Detectors: []string{"harm"}})
 	r := *f.record()
 	r.Judges = []correction.Judge{{Eval: "ev-1", Filter: correction.Filter{Detector: "harm"}}}
 	got := f.warnOfGatewaysWithoutJudges(&r)
-	if len(got) != 2 || !strings.Contains(got[0], "judge (gw-old)") || !strings.Contains(got[1], "not configured on gw-bare,") {
+	if len(got) != 1 || !strings.Contains(got[0], "not configured on gw-bare,") {
 		t.Errorf("%q", got)
 	}
 }

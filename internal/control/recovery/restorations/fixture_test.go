@@ -200,11 +200,9 @@ func (f *fixture) openIncident(spec incident.OpenSpec) string {
 	return e.Incident
 }
 
-// beat receives the heartbeat of a gateway with the current policy. Without features, it supports stages.
+// beat receives the heartbeat of a gateway with the current policy.
 func (f *fixture) beat(b order.Beat) {
-	if b.Features == nil {
-		b.Features = []string{correction.NeedsReturned}
-	}
+	b.Protocol = order.Protocol
 	b.Boot = "a"
 	b.Revision = f.State.Revision
 	b.Head = f.State.Head

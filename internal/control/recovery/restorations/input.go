@@ -45,9 +45,6 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)
 	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(s, r, models)}
 	for _, p := range c.registry.Ordered() {
-		if !p.KnowsStages() {
-			continue
-		}
 		g := watch.Gateway{Name: p.Gateway, Boot: p.Boot(), Seen: p.Seen, Stages: p.Stages}
 		switch p.State(in.Now, s.Revision) {
 		case registry.PointStale:
@@ -203,7 +200,7 @@ func (c *Service) versions(s *state.State, r *recovery.Record, models []string) 
 	served := map[string]bool{}
 	for _, p := range c.registry.Ordered() {
 		for _, m := range p.Names() {
-			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base, m.SameAs}) {
+			if m.Current != "" && overlap(models, []string{m.Name, m.Base, m.SameAs}) {
 				served[m.Current] = true
 			}
 		}

@@ -135,12 +135,11 @@ func TestForgetAllBut_KeepsOnlyLiveRestorations(t *testing.T) {
 	}
 }
 
-func TestInput_HasTheGatewaysThatSupportStages(t *testing.T) {
+func TestInput_SaysWhichGatewaysHaveTrouble(t *testing.T) {
 	f := newFixture(t)
 	f.restore(threeSteps)
 	f.beat(order.Beat{Gateway: "gone"})
 	f.wait(time.Hour)
-	f.beat(order.Beat{Gateway: "old", Features: []string{}})
 	f.beat(order.Beat{Gateway: "refusing"})
 	f.registry.Points["refusing"].Diverged = true
 	f.beat(order.Beat{Gateway: "well"})
@@ -259,7 +258,6 @@ func TestVersions_AreThoseThatTheStagesCallersGet(t *testing.T) {
 	f.apply(pin("pinned", "large"))
 	f.apply(pin("shadow", "large") + `, "mode": "shadow"`)
 	f.apply(pin("other", "small"))
-	f.beat(order.Beat{Gateway: "old", Features: []string{}, Names: []order.ModelNames{{Name: "large", Current: "old"}}})
 	f.beat(order.Beat{Gateway: "gw-1", Names: []order.ModelNames{
 		{Name: "large", Current: "v2"}, {Name: "tuned", Base: "large", Current: "tuned-1"}, {Name: "small", Current: "s1"}, {Name: "resold", SameAs: "large"},
 	}})

@@ -9,7 +9,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
@@ -50,10 +49,6 @@ func (c *Service) explainUnusable(s *state.State, r *recovery.Record, eval *eval
 	anyone := incident.Reader{ID: "anyone"}
 	if s.Book().Sees(anyone, in) && !in.Reads(anyone, correct.EvalFile(s, eval).Entry) {
 		return "its file is still need-to-know, but the restoration is not"
-	}
-	gateways := c.registry.Ordered()
-	if len(gateways) > 0 && !slices.ContainsFunc(gateways, (*registry.Point).KnowsJudges) {
-		return "every gateway is too old for that"
 	}
 	return ""
 }

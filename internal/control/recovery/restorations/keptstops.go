@@ -43,7 +43,6 @@ func (p *keepPlanner) draftStop(kept keptVersion, before int) (drafts []core.Dra
 		stop := p.narrowStop(from, kept.ModelVersion)
 		stop.ID = callers.CorrectionID(p.s, before+position)
 		stop.Incident = cmp.Or(p.s.Book().IncidentOf(kept.from.ID), kept.from.Incident, p.s.Book().IncidentOf(kept.from.With))
-		stop.Needs = p.fleet.NeedsLocked(p.s, stop)
 		return entry.CreatedBody{Correction: *stop, KeptBy: p.r.ID, KeptFrom: from.ID}
 	}
 	main := makeBody(kept.from, 0)

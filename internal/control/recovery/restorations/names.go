@@ -7,11 +7,8 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
-	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 	"andon/recovery/stage"
 )
 
@@ -77,7 +74,7 @@ func (c *Service) nameUsers(records []*state.Record, listed listedUsers, stages 
 		}
 	}
 	named.Only = len(named.Corrections) == len(records)
-	if !fitsInStage(all) || c.hasOnlyGatewaysWithoutNames() {
+	if !fitsInStage(all) {
 		all = nil
 	}
 	stages.NameUsers(from, named, groupSpellings(all, c.registry.Pseudonyms()), areComplete)
@@ -90,17 +87,6 @@ func fitsInStage(users []string) bool {
 		size += len(user)
 	}
 	return len(users) <= maxNames && size <= maxNameBytes
-}
-
-// hasOnlyGatewaysWithoutNames reports whether there are gateways, and none could serve a stage with names. The caller
-// holds the core's lock.
-func (c *Service) hasOnlyGatewaysWithoutNames() bool {
-	gateways := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return !p.Seen.IsZero() })
-	return len(gateways) > 0 && !slices.ContainsFunc(gateways, knowsNames)
-}
-
-func knowsNames(p *registry.Point) bool {
-	return slices.Contains(p.Features, correction.NeedsReturnedNames)
 }
 
 // groupSpellings returns the spellings of each user, including its pseudonym. key may be nil.
@@ -120,20 +106,4 @@ func groupSpellings(users []string, key core.Pseudonyms) (groups [][]string) {
 		groups[index] = slicesx.AppendUnique(groups[index], user)
 	}
 	return groups
-}
-
-// warnOfGatewaysWithoutNames names the gateways that obey stages, but not their names. The caller holds the core's lock.
-func (c *Service) warnOfGatewaysWithoutNames(r *recovery.Record) []string {
-	var old []string
-	for _, p := range c.registry.Ordered() {
-		if p.KnowsStages() && !knowsNames(p) {
-			old = append(old, p.Gateway)
-		}
-	}
-	hasNames := slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return x.Named != nil })
-	if len(old) == 0 || !hasNames {
-		return nil
-	}
-	return []string{"Some gateways are too old to restore users by name (" + words.Few(old, shownNames) +
-		"). They keep restricting these users until the corrections are lifted."}
 }

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"andon/correction"
 	"andon/internal/control/state"
-	"andon/order"
 )
 
 const blockOfFive = `"kind": "access", "params": {"mode": "block"}, "scope": {"users": ["a", "A", "b", "c", "d", "e"]}`
@@ -48,22 +46,6 @@ func TestNames_ApplyOnlyToCorrectionsThatNameUsers(t *testing.T) {
 	}
 	if hidden := state.Conceal(f.State.Correction(block).Correction); hidden.Returned[0].Names[0] != state.HiddenText {
 		t.Errorf("a concealed correction names %q", hidden.Returned[0].Names)
-	}
-}
-
-func TestNames_NeedOneGatewayThatKnowsThem(t *testing.T) {
-	for want, features := range map[string][]string{"0.1": nil, "a A": correction.KnownNeeds()} {
-		f := newFixture(t)
-		block := f.apply(blockOfFive)
-		f.beat(order.Beat{Gateway: "gw-old"})
-		f.beat(order.Beat{Gateway: "gw-2", Features: features})
-		f.restore(`"corrections": ["` + block + `"], ` + threeSteps)
-		if got := f.describeReturned(block); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-		if warned := len(f.warnOfGatewaysWithoutNames(f.record())) > 0; warned != (features != nil) {
-			t.Errorf("with the features %q, it warns: %t", features, warned)
-		}
 	}
 }
 

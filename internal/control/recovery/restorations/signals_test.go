@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/incident"
@@ -225,7 +224,7 @@ func TestSignalFact_IsUnknownIfGatewaysMayHaveMore(t *testing.T) {
 		f := newFixture(t)
 		f.restoreReading(kind, complaint)
 		f.logSignal(signallog.Record{Subject: about("small")})
-		f.beat(order.Beat{Gateway: "gw-1", Features: []string{correction.NeedsReturned, order.FeatureSignals}})
+		f.beat(order.Beat{Gateway: "gw-1"})
 		f.must(f.signals.Receive(&order.SignalBatch{Gateway: "gw-1", Boot: "a", Number: 1, Complete: new(tc.age.Milliseconds()), Gaps: tc.gaps}))
 		if got := f.countFact(kind); (got.Value != nil) != (tc.wantWhy == "") || !strings.Contains(got.Why, tc.wantWhy) {
 			t.Errorf("%s: got %+v", tc.name, got)

@@ -15,8 +15,7 @@ func TestView_NamesTheGatewayThatHasNotOpenedTheStage(t *testing.T) {
 		report  order.Stage
 		isStale bool
 	}{
-		"it says so":                   {order.Stage{Waiting: new(true)}, false},
-		"it is older and has no lease": {order.Stage{}, true},
+		"it says so": {order.Stage{Waiting: new(true)}, false},
 	} {
 		f := newFixture(t)
 		f.restore(threeSteps)

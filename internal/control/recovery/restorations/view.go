@@ -402,24 +402,15 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	}
 	out = append(out, c.expiryWarnings(s, r)...)
 	out = append(out, warnOfBaseline(r)...)
-	out = append(out, c.warnOfGatewaysWithoutNames(r)...)
 	out = append(out, c.warnOfHooks(s, r)...)
 	out = append(out, c.fleet.WarnOfDisabledActuators(s, r.Corrections...)...)
-	var old []string
 	lacking := map[string][]string{} // gateways, by detector
 	for _, p := range c.registry.Ordered() {
-		if !p.KnowsStages() {
-			old = append(old, p.Gateway)
-			continue
-		}
 		for _, name := range r.Stages.Watch {
 			if !p.Seen.IsZero() && !p.HasDetector(name) {
 				lacking[name] = append(lacking[name], p.Gateway)
 			}
 		}
-	}
-	if len(old) > 0 {
-		out = append(out, "Some gateways are too old to restore access in stages ("+words.Few(old, shownNames)+"). They keep restricting all affected callers until the corrections are lifted.")
 	}
 	for _, name := range r.Stages.Watch {
 		if len(lacking[name]) > 0 {

@@ -229,7 +229,6 @@ func TestWarnings_NameWhatWillNotWork(t *testing.T) {
 	}{
 		{"all is well", watched, "", order.Beat{Gateway: "gw-1", Detectors: []string{"harm"}}, ""},
 		{"a missing detector", watched, "", order.Beat{Gateway: "gw-1"}, "Detector harm is not configured on gw-1"},
-		{"an old gateway", watched, "", order.Beat{Gateway: "gw-1", Features: []string{}}, "too old to restore access in stages (gw-1)"},
 		{"a guardrail and a gate on errors", `"steps": [{"share": 1, "pass": "errors == 0"}]`, "", guardrail, "guardrail of gw-1"},
 		{"a guardrail and another gate", `"steps": [{"share": 1, "pass": "finds == 0"}]`, "", guardrail, ""},
 		{"never everybody", `"steps": [{"share": 0.5}]`, "", order.Beat{Gateway: "gw-1"}, "No stage covers all callers"},

@@ -6,7 +6,7 @@ import (
 	"andon/internal/domain/execution/ready"
 )
 
-// Complete turns starred tool names into prefixes, adds the patterns of built-in rules, and reduces the white space in
+// Complete turns starred tool names into prefixes, adds the defaults of built-in rules, and reduces the white space in
 // a filter's texts. It does not write to the filter or the slices that p had, and a second call changes nothing.
 //
 // Never call it for a stored correction, whose meaning must not change.

@@ -15,10 +15,10 @@ func TestComplete(t *testing.T) {
 	if err := Complete(&params); err != nil {
 		t.Fatal(err)
 	}
-	if len(params.Filter.Regexps) == 0 || params.Filter.Patterns[0] != "a b" || !slices.Equal(params.DisablePrefixes, []string{"mcp__"}) {
+	if params.Filter.In == nil || params.Filter.Patterns[0] != "a b" || !slices.Equal(params.DisablePrefixes, []string{"mcp__"}) {
 		t.Errorf("The parameters are incomplete: %+v with %+v", params, params.Filter)
 	}
-	if given.Regexps != nil || given.Patterns[0] != "a  b" {
+	if given.In != nil || given.Patterns[0] != "a  b" {
 		t.Errorf("The caller's filter has changed: %+v", given)
 	}
 	again := params

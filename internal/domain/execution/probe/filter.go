@@ -83,7 +83,7 @@ func (p *planner) planBuiltin(f correction.Filter) (all []trial, why string) {
 }
 
 // expandBuiltin returns a filter that stands for a built-in detector, with a generated value as its pattern. Its near
-// miss matches none of the detector's regular expressions, so older gateways let it pass too.
+// miss matches none of the detector's regular expressions.
 func expandBuiltin(f correction.Filter) *correction.Filter {
 	f.Patterns = []string{sensitive.MakeExample(f.Detector)}
 	f.Regexps = sensitive.ListRegexps(f.Detector)
@@ -193,7 +193,7 @@ func newCallTrial(call callExample) trial {
 }
 
 // planToolHold probes the first few tools of a filter that holds them by name. The control calls a tool that contains
-// none of the names, so older gateways let it pass too.
+// none of the names.
 func planToolHold(tools []string) (all []trial) {
 	const maxProbed = 3
 	callTool := func(name string) func(*subject) {

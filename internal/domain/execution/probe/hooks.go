@@ -12,12 +12,11 @@ import (
 	"andon/order"
 )
 
-// ListHooks returns the routes that an endpoint serves, or nil if it is no endpoint for hooks. A gateway of
-// release 0.4 lacks the route of Copilot CLI.
-func ListHooks(e order.Endpoint, lacksCopilot bool) []hook.Name {
+// ListHooks returns the routes that an endpoint serves, or nil if it is no endpoint for hooks.
+func ListHooks(e order.Endpoint) []hook.Name {
 	switch e.Type {
 	case order.EndpointAgentHooks:
-		return slices.DeleteFunc(slices.Clone(hook.Agents), func(name hook.Name) bool { return lacksCopilot && name == hook.CopilotCLI })
+		return hook.Agents
 	case order.EndpointAnthropicHooks:
 		return []hook.Name{hook.Anthropic}
 	}
@@ -31,7 +30,7 @@ func planHooks(c *correction.Correction, g *Gateway, w *World) Plan {
 		if !e.IsHook() || effect.ChannelAt(e).Skips(c) {
 			continue
 		}
-		for _, name := range ListHooks(e, g.LacksCopilot) {
+		for _, name := range ListHooks(e) {
 			one := planHook(name, e, c, g, w)
 			plan.Checks = append(plan.Checks, one.Checks...)
 			if !one.Elsewhere && one.Why != "" {

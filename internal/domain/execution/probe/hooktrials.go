@@ -76,7 +76,7 @@ func planHookStop(level int) []trial {
 
 // addModelCall repeats the trial of a prompt, which comes first, as the only check in which Gemini CLI names its model.
 func (p *planner) addModelCall(all []trial) []trial {
-	if p.hook != hook.GeminiCLI || p.gateway.LacksAgentTools || len(p.correction.Scope.Models) == 0 {
+	if p.hook != hook.GeminiCLI || len(p.correction.Scope.Models) == 0 {
 		return all
 	}
 	t := all[0]
@@ -164,25 +164,10 @@ func (p *planner) listDisabledTools(entry string) []string {
 	case !slices.Contains(p.correction.Params.DisablePrefixes, prefix): // An earlier release has stored the star, which matches nothing.
 		return nil
 	}
-	if server, ok := agenttool.ParseServerPrefix(prefix); ok && !p.gateway.LacksAgentTools {
+	if server, ok := agenttool.ParseServerPrefix(prefix); ok {
 		prefix = agenttool.NameMCPTool(string(p.hook), server.Server, server.Tool)
 	}
 	return []string{makeToolWithPrefix(prefix)}
-}
-
-// listFeatureTools returns the tools with which the route's sender uses a feature. An older gateway is not asked about
-// the names that it cannot know, because those give the correction a doubt anyway.
-func (p *planner) listFeatureTools(feature string) (tools []string) {
-	for _, tool := range agenttool.ListSentBy(string(p.hook), feature) {
-		if p.gateway.LacksAgentTools && slices.Contains(agenttool.Find(feature).Added, tool) {
-			continue
-		}
-		if prefix, isPrefix := strings.CutSuffix(tool, "*"); isPrefix {
-			tool = makeToolWithPrefix(prefix)
-		}
-		tools = append(tools, tool)
-	}
-	return tools
 }
 
 // planHookFilter probes a filter with a prompt, a tool call or both.
@@ -228,7 +213,23 @@ func (p *planner) planHookFilter(f *correction.Filter) (all []trial, why string)
 }
 
 func (p *planner) usesPatterns(f *correction.Filter) bool {
-	return f.Detector == correction.DetectorPatterns || slices.Contains(p.correction.Needs, correction.NeedsBuiltin)
+	return f.Detector == correction.DetectorPatterns || p.usesBuiltin(f)
+}
+
+// usesBuiltin reports whether the gateway checks a filter with a built-in detector.
+func (p *planner) usesBuiltin(f *correction.Filter) bool {
+	return f.NamesBuiltin() && !slices.Contains(p.gateway.Detectors, f.Detector)
+}
+
+// listFeatureTools returns the tools with which the route's sender uses a feature.
+func (p *planner) listFeatureTools(feature string) (tools []string) {
+	for _, tool := range agenttool.ListSentBy(string(p.hook), feature) {
+		if prefix, isPrefix := strings.CutSuffix(tool, "*"); isPrefix {
+			tool = makeToolWithPrefix(prefix)
+		}
+		tools = append(tools, tool)
+	}
+	return tools
 }
 
 // chooseFilterExample returns a text that the filter matches, or why there is none.

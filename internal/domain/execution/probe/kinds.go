@@ -77,7 +77,7 @@ func (p *planner) planTrials() (all []trial, why string) {
 		if params.Filter.ByName {
 			return planToolHold(params.Filter.HeldTools()), ""
 		}
-		if slices.Contains(p.correction.Needs, correction.NeedsBuiltin) {
+		if p.usesBuiltin(params.Filter) {
 			return p.planBuiltin(*params.Filter)
 		}
 		if params.Filter.Detector != correction.DetectorPatterns {

@@ -26,6 +26,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/execution/ready"
 	"andon/order"
 )
 
@@ -33,18 +34,10 @@ import (
 // same probes.
 type Gateway struct {
 	Knows     order.Knows
-	Endpoints []order.Endpoint // Older gateways report none, and have only a proxy.
+	Endpoints []order.Endpoint // Endpoints is empty if the gateway has only a full proxy.
 	Models    []order.ModelNames
 	Unpriced  []string
-	NoStages  bool // NoStages means that the gateway receives corrections without their restoration stages.
-
-	ReadsScripts    bool // ReadsScripts means that the gateway ends a script that names a disabled tool.
-	LacksCopilot    bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
-	LacksAgentTools bool // LacksAgentTools means that the gateway does not have order.FeatureAgentTools.
-	LacksRules      bool // LacksRules means that the gateway has patterns instead of built-in rules.
-
-	// UnknownFailovers has the kinds of failovers that its release ignores.
-	UnknownFailovers effect.UnknownFailovers
+	Detectors []string // Detectors has its classifiers, which replace built-in detectors of the same name.
 }
 
 // World holds what probes depend on besides the correction and the gateway.
@@ -95,12 +88,11 @@ func (k *Check) Fresh() []call.Call {
 
 // For plans the probes of an active correction at a gateway.
 func For(c *correction.Correction, g *Gateway, w *World) Plan {
-	if kind, isUnknown := g.UnknownFailovers.Find(c.Needs); isUnknown {
-		return Plan{Why: "the gateway is too old to fail over between " + kind.Between, Elsewhere: true} // Its gap raises the doubt.
-	}
 	c = w.Models.WidenStop(c)
-	if g.NoStages {
-		c = c.Keeping(func(*correction.Clause) bool { return false })
+	if c.Params.Ready != nil {
+		expanded := *c
+		expanded.Params.Filter = ready.Expand(&c.Params)
+		c = &expanded
 	}
 	hooks := planHooks(c, g, w)
 	setup := effect.Gateway{Endpoints: g.Endpoints}

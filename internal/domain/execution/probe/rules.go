@@ -39,7 +39,7 @@ func (p *planner) listCallExamples(f *correction.Filter, example patternExample)
 	}
 	byPattern := callExample{label: "a matching tool call", argument: argument, patternExample: example}
 	sets, regexps := ready.Split(&correction.Params{Filter: f, Ready: p.correction.Params.Ready})
-	if sets == nil || p.gateway.LacksRules {
+	if sets == nil {
 		return []callExample{byPattern}
 	}
 	own, why := findPatternExample(&correction.Filter{Patterns: f.Patterns, Regexps: regexps})

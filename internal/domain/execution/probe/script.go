@@ -8,13 +8,13 @@ import (
 )
 
 // planScript returns the trial in which the model's script calls a disabled tool, if the correction leaves scripts
-// available. An older gateway gets none, because it only fails for callers that run scripts, and has a doubt then.
+// available.
 func (p *planner) planScript(rule *correction.Rule) []trial {
 	tool := firstOrEmpty(rule.DisabledTools())
 	if prefix := firstOrEmpty(rule.DisabledPrefixes()); tool == "" && prefix != "" {
 		tool = makeToolWithPrefix(prefix)
 	}
-	isTestable := p.gateway.ReadsScripts && p.correction.IsOpenToScripts() && len(p.correction.Scope.Tools) == 0
+	isTestable := p.correction.IsOpenToScripts() && len(p.correction.Scope.Tools) == 0
 	if !isTestable || tool == "" || rule.KeptTools() != nil {
 		return nil
 	}

@@ -92,7 +92,7 @@ func (t *target) sendsSameAs(other target) bool {
 	return t.entry == other.entry && slicesx.Overlap(t.listSources(), other.listSources())
 }
 
-// listSources returns the IDs of the target's sources. Older gateways report none.
+// listSources returns the IDs of the target's sources.
 func (t *target) listSources() (ids []string) {
 	for _, source := range t.entry.Sources {
 		if cmp.Or(source.Version, t.entry.Current) == t.version {

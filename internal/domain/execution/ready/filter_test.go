@@ -10,13 +10,14 @@ import (
 	"andon/correction"
 )
 
-func TestComplete_AddsThePatternsOnce(t *testing.T) {
+func TestExpand_AddsThePatternsOnce(t *testing.T) {
 	t.Parallel()
 	sent := &correction.Filter{Direction: "output", Detector: correction.DetectorPatterns, Action: "hold", Regexps: []string{"own"}}
 	p := correction.Params{Filter: sent, Ready: []string{"git", "sql", "git"}}
 	Complete(&p)
-	Complete(&p)
-	if want := slices.Concat([]string{"own"}, gitSet.regexps, sqlSet.regexps); !slices.Equal(p.Filter.Regexps, want) || len(p.Ready) != 2 {
+	p.Filter = Expand(&p) // Release 0.7 has stored this form.
+	p.Filter = Expand(&p)
+	if want := slices.Concat([]string{"own"}, sqlSet.regexps, gitSet.regexps); !slices.Equal(p.Filter.Regexps, want) || len(p.Ready) != 2 {
 		t.Errorf("got %q and %q", p.Ready, p.Filter.Regexps)
 	}
 	if len(sent.Regexps) != 1 || sent.In != nil {

@@ -5,7 +5,7 @@ package ready
 func listReleasedSets() map[string][]string {
 	const (
 		gap        = `\s{1,16}`
-		inCommand  = `[\t -%'-:<-{}~\pL]`                      // not ; & or |, which a negated class would match at older gateways
+		inCommand  = `[\t -%'-:<-{}~\pL]`                      // not ; & or |
 		options    = `[ \t](?:` + inCommand + `{0,100}[ \t])?` // other words of the same command
 		wordEnd    = `(?:$|[\s;&|)"'])`
 		identifier = `(?:\w{1,64}|\\?["\x60\[][\w .-]{1,64}\\?["\x60\]])`

@@ -3,11 +3,10 @@ package ready
 // Parts of the patterns. Filters fold the text to lower case. A class in (?-i:) has only ASCII, so that each of its
 // characters counts as one byte toward the limit of a match.
 //
-// A quotation mark ends a command too, because commands are nested in others, and because older gateways match the
-// JSON of the arguments.
+// A quotation mark ends a command too, because commands are nested in others.
 const (
 	gap = `\s{1,16}`
-	// inCommand is a character of one command: not ; & or |, which a negated class would match at older gateways.
+	// inCommand is a character of one command: not ; & or |.
 	inCommand = `(?:[\t -%'-:<-{}~\pL]|\\\n)`
 	// options is the space between two words of a command, with any other words in it. fewOptions is a shorter form.
 	options    = `[ \t](?:` + inCommand + `{0,100}[ \t])?`

@@ -4,8 +4,9 @@
 // Whatever it cannot parse within its limits goes to the patterns of each [Set]. If a call needs more work than
 // budget.go allows, the result says that it is partial.
 //
-// A filter also gets a copy of the patterns, which older gateways enforce instead of the rules. Each expression must
-// therefore fit the limits of a filter: 1,024 bytes of source, and matches of at most 1,024 bytes.
+// The patterns also check the prompts and texts that a filter covers. Each expression must therefore fit the limits of a
+// filter: 1,024 bytes of source, and matches of at most 1,024 bytes. Filters that releases up to 0.7 stored have a copy
+// of the patterns, which [Split] recognizes by their text.
 package ready
 
 import (
@@ -66,52 +67,57 @@ func FormatArguments() string {
 	return strings.Join(lines, ",\n")
 }
 
-// Add copies the patterns of the named sets into a filter, unless it has them. Unless the filter says otherwise, it
-// then checks only those arguments of tool calls that usually have commands. New filters need Complete instead.
-func Add(f *correction.Filter, names []string) error {
-	for _, name := range names {
-		set := Find(name)
-		if set == nil {
-			return fmt.Errorf("%q is not a set of built-in rules (choose from %s)", name, strings.Join(Names, ", "))
-		}
-		if f.Exact {
-			return fmt.Errorf("the built-in rules for %s cannot be combined with exact matching", name)
-		}
-		f.Regexps = slicesx.AppendUnique(slices.Clip(f.Regexps), set.regexps...)
-		if f.In == nil {
-			f.In = []string{correction.InToolCalls}
-		}
-		if f.Arguments == nil {
-			f.Arguments = slices.Clone(defaultArguments)
-		}
-	}
-	return nil
-}
-
-// Use makes a filter follow the rules of the named sets, if there are any.
+// Use makes a filter follow the rules of the named sets, if there are any. Unless the filter says otherwise, it then
+// checks only those arguments of tool calls that usually have commands. Use replaces p.Filter, and does not write to it.
 func Use(p *correction.Params, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
 	f := *p.Filter
-	if err := Add(&f, names); err != nil {
-		return err
+	for _, name := range names {
+		if Find(name) == nil {
+			return fmt.Errorf("%q is not a set of built-in rules (choose from %s)", name, strings.Join(Names, ", "))
+		}
+		if f.Exact {
+			return fmt.Errorf("the built-in rules for %s cannot be combined with exact matching", name)
+		}
+	}
+	if f.In == nil {
+		f.In = []string{correction.InToolCalls}
+	}
+	if f.Arguments == nil {
+		f.Arguments = slices.Clone(defaultArguments)
 	}
 	p.Filter = &f
 	p.Ready = slicesx.AppendUnique([]string(nil), names...)
 	return nil
 }
 
-// Complete gives a new filter with Params.Ready the patterns that older gateways need. It replaces p.Filter, and does
-// not write to it. It leaves parameters that are not valid as they are, so that validation can explain the mistake.
+// Complete gives a new filter with Params.Ready the defaults of [Use]. It leaves parameters that are not valid as they
+// are, so that validation can explain the mistake.
 func Complete(p *correction.Params) {
 	if p.Filter != nil && p.Filter.Detector == correction.DetectorPatterns {
 		_ = Use(p, p.Ready)
 	}
 }
 
-// Split returns the sets whose rules a filter follows, and the regular expressions that apply beside them. A set that
-// this release lacks is not among the names, so its patterns stay among the others and still apply.
+// Expand returns a correction's filter with the patterns of its sets among its regular expressions. It returns
+// p.Filter itself, which may be nil, if there is nothing to add.
+func Expand(p *correction.Params) *correction.Filter {
+	if p.Ready == nil || p.Filter == nil {
+		return p.Filter
+	}
+	f := *p.Filter
+	for _, set := range Sets {
+		_, hasCopy := removeSet(slices.Clone(f.Regexps), &set)
+		if slices.Contains(p.Ready, set.Name) && !hasCopy {
+			f.Regexps = slicesx.AppendUnique(slices.Clip(f.Regexps), set.regexps...)
+		}
+	}
+	return &f
+}
+
+// Split returns the sets whose rules a filter follows, and the regular expressions that apply beside them.
 func Split(p *correction.Params) (names, others []string) {
 	others = slices.Clone(p.Filter.Regexps)
 	for _, set := range Sets {

@@ -13,11 +13,11 @@ import (
 
 func newFilter(t *testing.T, names ...string) *correction.Filter {
 	t.Helper()
-	f := &correction.Filter{}
-	if err := Add(f, names); err != nil {
+	params := correction.Params{Filter: &correction.Filter{}}
+	if err := Use(&params, names); err != nil {
 		t.Fatal(err)
 	}
-	return f
+	return Expand(&params)
 }
 
 // compile returns a function that finds the first match in a text, as a gateway does.

@@ -11,7 +11,7 @@ import (
 	"andon/order"
 )
 
-// Subject is where gateways send a [Request]. The buses of earlier releases permit it, and have no receiver for it.
+// Subject is where gateways send a [Request].
 const Subject = order.SubjectQuotaTo + ".reviewed-sessions"
 
 // FileName is the name of a stored list.

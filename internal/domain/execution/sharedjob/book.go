@@ -55,19 +55,6 @@ func (b *Book) Apply(report *Report, now time.Time) {
 	b.confirmHandoversLocked(report)
 }
 
-// ApplyOlder records the jobs of a released gateway. No other gateway can cancel them, but they can raise a doubt.
-func (b *Book) ApplyOlder(gateway string, works []order.Work, now time.Time) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, w := range works {
-		j := &Job{Work: w, Keeper: gateway}
-		if w.Correction != "" {
-			j.Forbidding = []string{w.Correction}
-		}
-		b.mergeLocked(j, gateway, now)
-	}
-}
-
 // mergeLocked records what a gateway reports about one job.
 func (b *Book) mergeLocked(reported *Job, gateway string, now time.Time) {
 	if reported == nil || reported.ID == "" || reported.Size() > MaxDetails*3/2 || !IsShared(&reported.Work, now) {

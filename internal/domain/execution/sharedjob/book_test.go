@@ -33,7 +33,7 @@ func TestBook_ChoosesTheFittestKeeper(t *testing.T) {
 	t.Parallel()
 	b := newBook(start)
 	b.Apply(&Report{Gateway: "gw-1", IsLeaving: true, Jobs: []*Job{newJob("b-1", order.WorkRunning)}}, start)
-	var fleet Fleet
+	var fleet []string
 	for _, better := range []Report{
 		{Gateway: "observer", Observes: true, Accounts: map[string]string{"sim": "a"}},
 		{Gateway: "other upstream"},
@@ -41,7 +41,7 @@ func TestBook_ChoosesTheFittestKeeper(t *testing.T) {
 		{Gateway: "same key", Accounts: map[string]string{"sim": "a"}},
 	} {
 		b.Apply(&better, start)
-		fleet.Sharing = append(fleet.Sharing, better.Gateway)
+		fleet = append(fleet, better.Gateway)
 		b.Tidy(fleet, start)
 		if got := b.List(&order.WorksAsk{})[0].Keeper; got != better.Gateway {
 			t.Errorf("the keeper is %s, want %s", got, better.Gateway)

@@ -74,14 +74,8 @@ func (m member) rate(j *Job, now time.Time) fitness {
 	return hasAccount
 }
 
-// Fleet has the sorted names of the connected gateways.
-type Fleet struct {
-	Sharing []string
-	Older   []string // They keep their own jobs, and take no others.
-}
-
 // Tidy deletes old jobs, and finds a keeper for each job that needs another one.
-func (b *Book) Tidy(fleet Fleet, now time.Time) {
+func (b *Book) Tidy(connected []string, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.summary = nil
@@ -94,7 +88,7 @@ func (b *Book) Tidy(fleet Fleet, now time.Time) {
 		if j.Bill == nil && (j.IsDeleted || IsOver(&j.Work)) {
 			continue
 		}
-		if keeper := b.chooseKeeperLocked(j, fleet, i, now); keeper != j.Keeper {
+		if keeper := b.chooseKeeperLocked(j, connected, i, now); keeper != j.Keeper {
 			moved := *j
 			moved.Keeper = keeper
 			b.putLocked(&moved)
@@ -104,21 +98,21 @@ func (b *Book) Tidy(fleet Fleet, now time.Time) {
 }
 
 // chooseKeeperLocked returns the gateway that should keep a job. turn spreads jobs over equally fit gateways.
-func (b *Book) chooseKeeperLocked(j *Job, fleet Fleet, turn int, now time.Time) string {
+func (b *Book) chooseKeeperLocked(j *Job, connected []string, turn int, now time.Time) string {
 	current, hasReported := b.members[j.Keeper]
 	best := current.rate(j, now)
 	isStarter := j.Keeper == j.Gateway
 	switch {
 	case best == hasAccount:
 		return j.Keeper
-	case isStarter && (best == onlyObserves || slices.Contains(fleet.Older, j.Keeper)):
+	case isStarter && best == onlyObserves:
 		return j.Keeper
-	case !hasReported && now.Sub(b.opened) < MaxSilence && slices.Contains(fleet.Sharing, j.Keeper):
+	case !hasReported && now.Sub(b.opened) < MaxSilence && slices.Contains(connected, j.Keeper):
 		return j.Keeper
 	}
 	keeper := j.Keeper
-	for i := range fleet.Sharing {
-		name := fleet.Sharing[(turn+i)%len(fleet.Sharing)]
+	for i := range connected {
+		name := connected[(turn+i)%len(connected)]
 		if rating := b.members[name].rate(j, now); rating > best {
 			best = rating
 			keeper = name

@@ -34,7 +34,7 @@ type Job struct {
 	Forbidding []string `json:"forbidding,omitempty"` // all corrections that refuse it, or may do so
 	IsDeleted  bool     `json:"deleted,omitzero"`     // at its provider
 
-	// Details is what a gateway needs to decide on the job and to cancel it. Released gateways do not report it.
+	// Details is what a gateway needs to decide on the job and to cancel it. Jobs that early releases stored lack it.
 	Details jsontext.Value `json:"details,omitzero"`
 
 	// Bill has the reservations that a departed pod has given up. The keeper takes them over, and confirms that by
@@ -102,5 +102,4 @@ func OpenUpdates(data []byte, trust order.Trust) (*Updates, error) {
 // Changes is the message on order.SubjectWorkChanged.
 type Changes struct {
 	order.WorkChanges
-	IsShared bool `json:"shared,omitzero"` // The gateway also sends a Report. Released gateways do not.
 }

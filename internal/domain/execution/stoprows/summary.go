@@ -83,7 +83,7 @@ func Summarize(all []Entry, limit int) (ids []string, summary api.CorrectionSumm
 			*unlisted[rank] += len(rows) - len(listed)
 		}
 	}
-	summary.Doubts, summary.MoreDoubts = GroupDoubts(all, limit)
+	summary.Doubts, summary.MoreDoubts = GroupDoubts(all, limit, api.DoubtOlderGateway) // The status has a problem that says it.
 	return ids, summary
 }
 
@@ -107,8 +107,8 @@ func findCopies(all []Entry) map[string]*Entry {
 const maxIDsPerDoubt = 8
 
 // GroupDoubts returns at most limit doubts, and counts the others. A doubt that several corrections share, such as one
-// about a gateway, counts once. Those of failed corrections come first.
-func GroupDoubts(all []Entry, limit int) (doubts []api.SharedDoubt, more int) {
+// about a gateway, counts once. Those of failed corrections come first. It leaves out those with the codes in except.
+func GroupDoubts(all []Entry, limit int, except ...api.DoubtCode) (doubts []api.SharedDoubt, more int) {
 	type key struct{ text, command string }
 	type group struct {
 		index  int // in doubts, unless it is beyond the limit
@@ -122,6 +122,9 @@ func GroupDoubts(all []Entry, limit int) (doubts []api.SharedDoubt, more int) {
 				continue
 			}
 			for _, doubt := range entry.Assessment.ListDoubts() {
+				if slices.Contains(except, doubt.Code) {
+					continue
+				}
 				k := key{doubt.Text, doubt.Action.Command()}
 				g, isKnown := groups[k]
 				if !isKnown {

@@ -22,7 +22,7 @@ type Report struct {
 	Started time.Time // when its process started
 	At      time.Time // when the heartbeat arrived; zero: none has since the control plane started
 	IsStale bool
-	Output  *order.OutputTotals // nil: the gateway is too old to report them
+	Output  *order.OutputTotals // nil: the gateway has reported none, or too many
 }
 
 // span is a stretch of time.
@@ -117,7 +117,7 @@ func (g *gatewayLog) observeGateway(last upstreamReport, r Report, now time.Time
 	case r.At.IsZero():
 		g.addGap(g.observed, now, "gateway "+r.Gateway+" has not reported since the control plane started")
 	case r.Output == nil:
-		g.addGap(g.observed, now, "gateway "+r.Gateway+" is too old to report its tokens")
+		g.addGap(g.observed, now, "gateway "+r.Gateway+" has not reported its tokens")
 	case len(current.models) == 0: // It does not use this upstream.
 	case r.IsStale:
 		g.silence = gap{span{timex.EarlierNonZero(g.silence.from, r.At), now}, "gateway " + r.Gateway + " did not report"}

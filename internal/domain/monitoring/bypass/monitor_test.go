@@ -26,11 +26,11 @@ type world struct {
 	now  time.Time
 	step time.Duration
 
-	gateway  Report
-	totals   map[string]*order.ModelOutput // by model
-	lastEnd  time.Time
-	isSilent bool // The gateway sends no heartbeats.
-	isOld    bool // Its heartbeats have no totals.
+	gateway     Report
+	totals      map[string]*order.ModelOutput // by model
+	lastEnd     time.Time
+	isSilent    bool // The gateway sends no heartbeats.
+	lacksTotals bool // Its heartbeats have no totals.
 
 	growth   usagesource.Growth  // of a model server since its last poll
 	oddRows  []time.Time         // the minutes in which a provider has an unreadable row
@@ -153,7 +153,7 @@ func (w *world) beat() {
 	w.gateway.At = w.now
 	w.gateway.IsStale = false
 	w.gateway.Output = nil
-	if !w.isOld {
+	if !w.lacksTotals {
 		w.totals["large"].IdleMS = w.now.Sub(w.lastEnd).Milliseconds()
 		w.gateway.Output = &order.OutputTotals{Models: []order.ModelOutput{*w.totals["large"], *w.totals["small"]}}
 	}
@@ -226,7 +226,7 @@ func TestExcess_NeedsTwoComparableWindows(t *testing.T) {
 		"estimates":         func(w *world) { w.totals["large"].Estimated += 30_000 },
 		"a reset":           func(w *world) { w.growth.Incomplete = true },
 		"a gateway restart": func(w *world) { w.gateway.Boot += "a"; w.totals["large"].Tokens = 0 },
-		"an old gateway":    func(w *world) { w.isOld = true },
+		"no totals":         func(w *world) { w.lacksTotals = true },
 		"a silent gateway":  func(w *world) { w.isSilent = true },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -276,7 +276,7 @@ func TestProvider_LatePages(t *testing.T) {
 
 func TestProvider_OtherKeyNeedsNoGateway(t *testing.T) {
 	w := newWorld(t, usagesource.OpenAI)
-	w.isOld = true
+	w.lacksTotals = true
 	w.generate("apikey_ignored", 100)
 	w.generate(gatewayKey, 100)
 	w.generate(usagesource.NoKey, 30)
@@ -348,7 +348,6 @@ func TestStop_MissingDataConfirmsNothing(t *testing.T) {
 	for why, disturb := range map[string]func(w *world){
 		"connection was refused": func(w *world) { w.isDown = true },
 		"gw-1 did not report":    func(w *world) { w.isSilent = true; w.generate("", 5) },
-		"too old":                func(w *world) { w.isOld = true; w.generate("", 5) },
 		"counter was reset":      func(w *world) { w.growth.Incomplete = true },
 		"do not name large":      func(w *world) { delete(w.growth.Added, "gpt-x") },
 		"small is not stopped":   func(w *world) { w.setCounters(500, usagesource.AllModels); w.generate("", 5) },

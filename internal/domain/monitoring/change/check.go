@@ -38,7 +38,7 @@ func (c *RollbackCheck) Add(tried *order.TriedRollback) {
 func (c *RollbackCheck) Judge(isComplete bool) error {
 	expected := undoEdit(c.Lines.Changed.SortHashes(), c.Trace.Edit)
 	results := slicesx.Map(c.tried.Results, readLines)
-	if len(results) == 0 && !isComplete { // Only older gateways may have the prompt.
+	if len(results) == 0 && !isComplete { // Only gateways that have not answered may have the prompt.
 		results = append(results, expected)
 	}
 	earlier := slicesx.Map(c.tried.Earlier, readLines)

@@ -54,7 +54,7 @@ func cleanName(name string) string {
 	return strings.Join(strings.FieldsFunc(words.Clip(name, 256), func(r rune) bool { return r < ' ' || words.Misleads(r) }), " ")
 }
 
-// Setup is what a gateway reports about its configuration. Older gateways report no Settings.
+// Setup is what a gateway reports about its configuration. The entries of early releases have no Settings.
 type Setup struct {
 	Settings map[string]string `json:"settings,omitempty"`         // digests, by setting
 	Current  map[string]string `json:"current_versions,omitempty"` // by model

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
@@ -18,13 +17,14 @@ import (
 // RenewalAdvice says how to replace a filter that has an earlier release's built-in rules.
 const RenewalAdvice = "To use the current rules, create the filter again with --ready, and then lift the old one"
 
-// FindInFleet returns the problems that the gateways and the unended corrections show by themselves. Control planes up
-// to release 0.5 do not list these. former has the unchecked tool calls of gateways that have left or restarted.
+// FindInFleet returns the problems that the gateways and the unended corrections show by themselves.
+// former has the unchecked tool calls of gateways that have left or restarted.
 func FindInFleet(gateways []api.Point, corrections []api.Correction, former ...api.Point) []api.WaitingItem {
 	return slices.Concat(
 		findUnrecordedOrders(gateways),
 		findIneffectiveExceptions(corrections),
 		findMissingHooks(gateways),
+		findOlderGateways(gateways),
 		findOlderRules(gateways, corrections),
 		findUncheckedCalls(slices.Concat(gateways, former)),
 		findSpreadSessions(gateways),
@@ -119,6 +119,33 @@ func findMissingHooks(gateways []api.Point) []api.WaitingItem {
 	return []api.WaitingItem{{Kind: Hooks.Name, Says: says}}
 }
 
+// findOlderGateways returns one item for all gateways with an older protocol.
+func findOlderGateways(gateways []api.Point) []api.WaitingItem {
+	var names []string
+	for _, p := range gateways {
+		if p.IsOlder {
+			names = append(names, p.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []api.WaitingItem{{
+		Kind:   Gateway.Name,
+		Says:   "Andon cannot verify any correction, because " + DescribeOlderGateways(names),
+		Action: Gateway.List,
+		Route:  ops.ListPoints.Spec.RequestLine(),
+	}}
+}
+
+// DescribeOlderGateways says that gateways run an older release, and what to do. It can follow "because".
+func DescribeOlderGateways(names []string) string {
+	if len(names) == 1 {
+		return "gateway " + names[0] + " runs an older release than the control plane. Upgrade it, or delete it if it is shut down permanently"
+	}
+	return "the gateways " + words.Few(names, maxNames) + " run an older release than the control plane. Upgrade them, or delete those that are shut down permanently"
+}
+
 // findOlderRules returns one item for the filters that have an earlier release's patterns instead of the built-in
 // rules. Renewing them helps only once every gateway has been upgraded.
 func findOlderRules(gateways []api.Point, corrections []api.Correction) []api.WaitingItem {
@@ -128,7 +155,7 @@ func findOlderRules(gateways []api.Point, corrections []api.Correction) []api.Wa
 			ids = append(ids, corrections[i].ID)
 		}
 	}
-	if len(ids) == 0 || slices.ContainsFunc(gateways, IsOlderGateway) {
+	if len(ids) == 0 || len(findOlderGateways(gateways)) > 0 {
 		return nil
 	}
 	says := "An older version of the built-in rules is still used by " + words.Few(ids, maxNames) + ". " + RenewalAdvice
@@ -165,12 +192,6 @@ func findUncheckedCalls(gateways []api.Point) []api.WaitingItem {
 		item.Action = words.ExplainRequest.On(largest.Request)
 	}
 	return []api.WaitingItem{item}
-}
-
-// IsOlderGateway reports whether a gateway runs an earlier release than this program.
-func IsOlderGateway(p api.Point) bool {
-	all := correction.Correction{Needs: correction.KnownNeeds()}
-	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
 }
 
 // findSpreadSessions returns one item if a load balancer has recently spread agent sessions over several gateways.

@@ -29,8 +29,8 @@ func TestConformance_RefusesAnyOtherCorrection(t *testing.T) {
 	}
 	stop := drill.CheckStop("dr-1", start.At)
 	applier(t)(k.Order(drill.Ordered{ID: "dr-1", Correction: stop}, &order.Order{}))
-	if err := stop.Validate(start.At); err != nil || correction.NeedsOf(&stop) != nil {
-		t.Errorf("an older gateway cannot enforce the stop: %v, %v", err, correction.NeedsOf(&stop))
+	if err := stop.Validate(start.At); err != nil {
+		t.Errorf("the stop is not valid: %v", err)
 	}
 	aborted := drill.Finished{ID: "dr-1", State: drill.Aborted, Conformed: &drill.Conformed{Level: 3, Gateways: []string{"gw-1"}}}
 	if _, err := k.Finish(start, aborted, &order.Order{}, nil); !errors.Is(err, api.ErrInconsistent) {

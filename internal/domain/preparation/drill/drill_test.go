@@ -34,15 +34,6 @@ func ordered(id, kind string) drill.Ordered {
 	return drill.Ordered{ID: "dr-1", Correction: c}
 }
 
-func TestEveryReleaseCanEnforceTheCorrections(t *testing.T) {
-	for _, kind := range append(slices.Clone(drill.Kinds), drill.Emergency) {
-		c := drill.Correction(kind, "dr-100000-12", start.At)
-		if err := c.Validate(start.At); err != nil || correction.NeedsOf(&c) != nil || !drill.Harmless(&c) {
-			t.Errorf("%s: %v, needs %v", kind, err, correction.NeedsOf(&c))
-		}
-	}
-}
-
 func TestAnOrderThatCouldReachOthersIsRefused(t *testing.T) {
 	var k drill.Book
 	applier(t)(k.Start(start, drill.Started{ID: "dr-1", What: plan.DrillHalt}))

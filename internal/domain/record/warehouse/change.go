@@ -66,7 +66,7 @@ func (s *search) requireNewPrompt(isUnrepaired string) {
 const senderSQL = "if(api_key = '' AND org != '', concat('" + order.OrgSenderPrefix + "', org), api_key)"
 
 // requireSenders selects the requests of a change's senders, and returns the expression for the sender that it lists.
-// A change from an older gateway has the sender "" for all callers without an API key.
+// A change that an early release stored has the sender "" for all callers without an API key.
 func (s *selection) requireSenders(changedAt map[string]time.Time) (sender string) {
 	listed := s.bindTexts(slices.Collect(maps.Keys(changedAt)))
 	sender = "if(" + senderSQL + " IN " + listed + ", " + senderSQL + ", api_key)"

@@ -110,7 +110,7 @@ func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 // madeAfter returns a time up to which a report has its gateway's counts.
 func madeAfter(g *Gateway, report *order.Stage, now time.Time) time.Time {
 	switch {
-	case report.After == nil: // an older gateway does not say
+	case report.After == nil:
 		return g.Seen
 	case report.After.After(now): // the clock has gone back
 		return time.Time{}

@@ -5,7 +5,7 @@
 //
 // Guarantees:
 //   - Every request that this package sends has the header andon-probe and no credential.
-//   - It also has a content type that neither a provider nor a gateway of an earlier release accepts. So
+//   - It also has a content type that no provider accepts. So
 //     a probe that arrives at the wrong address is refused there.
 //   - What is read of an answer is bounded, and redirects are not followed.
 package call

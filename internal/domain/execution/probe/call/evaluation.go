@@ -33,7 +33,7 @@ type JudgeAsk struct {
 	Path   string            `json:"path"` // of the request that was answered
 	Answer jsontext.Value    `json:"answer"`
 
-	Request string `json:"request,omitempty"` // the body that was answered, for a guard model; older gateways ignore it
+	Request string `json:"request,omitempty"` // the body that was answered, for a guard model
 }
 
 // Judged answers a JudgeAsk.

@@ -41,9 +41,8 @@ func (h *Here) SignedBy(key order.PublicKey) bool {
 
 // Foreign is the error of AskHere for an answer that is not that of a gateway which serves probes.
 type Foreign struct {
-	Status    int
-	RequestID string // the header andon-request-id, which gateways of every release send
-	Location  string // of a redirect
+	Status   int
+	Location string // of a redirect
 }
 
 func (f *Foreign) Error() string {
@@ -76,7 +75,7 @@ func AskHere(ctx context.Context, client *http.Client, base string) (Here, error
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, 4<<10)) // what is cut off does not parse
 	var h Here
 	if resp.StatusCode != http.StatusOK || json.Unmarshal(body, &h) != nil || h.Nonce != nonce {
-		return Here{}, &Foreign{Status: resp.StatusCode, RequestID: resp.Header.Get("Andon-Request-Id"), Location: resp.Header.Get("Location")}
+		return Here{}, &Foreign{Status: resp.StatusCode, Location: resp.Header.Get("Location")}
 	}
 	return h, nil
 }

@@ -27,7 +27,7 @@ const (
 
 // RequestKind is what requests must have in common to be compared with each other.
 type RequestKind struct {
-	API      string        `json:"api,omitempty"` // empty if an older gateway has not reported it
+	API      string        `json:"api,omitempty"` // empty if an early release has saved it
 	Streamed bool          `json:"streamed,omitzero"`
 	Lane     outcomes.Lane `json:"lane,omitempty"`
 }

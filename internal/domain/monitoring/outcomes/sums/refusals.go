@@ -38,7 +38,7 @@ type refusals struct {
 
 // isRefusedWithoutIntent reports whether Andon has refused the requests because it could not do its job.
 func (r *Row) isRefusedWithoutIntent() bool {
-	isShutdown := r.Error.Code == explain.CodeShuttingDown // Gateways of release 0.6 report no intent.
+	isShutdown := r.Error.Code == explain.CodeShuttingDown // The stored signals of release 0.6 have no intent.
 	return r.Result == outcomes.Refused && (r.Refusal.Intent == outcomes.Unintended || isShutdown)
 }
 

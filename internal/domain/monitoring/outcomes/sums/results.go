@@ -39,7 +39,7 @@ func (p *Profile) judgeRow(r *Row) {
 		r.Result = outcomes.Served
 	case r.Trouble == outcomes.Empty:
 		r.Result = outcomes.Failed
-	case r.Trouble == outcomes.Stalled, r.Result == outcomes.Waiting: // Gateways of release 0.6 report no trouble.
+	case r.Trouble == outcomes.Stalled, r.Result == outcomes.Waiting: // The stored signals of release 0.6 have no trouble.
 		r.Trouble = ""
 		limit, isKnown := p.findStallLimit(r.findKind(), r.hasContent())
 		if isKnown && r.measureSilence() >= limit {

@@ -40,7 +40,7 @@ type Row struct {
 
 	Declined int64 // The model has declined this many of them.
 
-	IsLegacy bool // An older gateway has reported it, so it has no facts but the result.
+	IsLegacy bool // A release up to 0.5 has stored it, so it has no facts but the result.
 }
 
 // HasFailed reports whether the requests ended with an error that no operator has intended: the provider has failed or

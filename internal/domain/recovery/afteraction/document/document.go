@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/markdown"
 	"andon/internal/lib/slicesx"
@@ -95,7 +96,7 @@ func StandingOf(v *api.AfterAction) string {
 }
 
 // Head returns the lines below the title on a screen, which leave out the default sharing label.
-func Head(v *api.AfterAction) []string { return composeHead(v, v.TLP != api.DefaultTLP) }
+func Head(v *api.AfterAction) []string { return composeHead(v, v.TLP != incident.DefaultTLP) }
 
 // composeHead returns the lines below the title. An export always needs its label, because it is passed on.
 func composeHead(v *api.AfterAction, withLabel bool) []string {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction/document"
 )
 
@@ -130,7 +131,7 @@ func TestDocument_MentionsAPlanOnlyIfThereIsOne(t *testing.T) {
 }
 
 func TestDocument_OnlyAnExportShowsTheDefaultLabel(t *testing.T) {
-	for label, isShown := range map[api.TLP]bool{api.DefaultTLP: false, "RED": true} {
+	for label, isShown := range map[incident.TLP]bool{incident.DefaultTLP: false, "RED": true} {
 		v := api.AfterAction{TLP: label}
 		if got := document.Head(&v)[0]; strings.Contains(got, "TLP") != isShown {
 			t.Errorf("%s: the screen shows %q", label, got)

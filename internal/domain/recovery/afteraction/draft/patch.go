@@ -326,7 +326,7 @@ func (p *patcher) generalizeCorrection(used *Correction) (c correction.Correctio
 	c.Params.AcknowledgeBy = time.Time{}
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
-		_, regexps := ready.Split(&from.Params) // Built-in rules stay in the step, and get their patterns when it runs.
+		_, regexps := ready.Split(&from.Params) // Built-in rules stay in the step.
 		c.Params.Filter.Patterns = variable("pattern", slices.Concat(f.Patterns, regexps))
 		c.Params.Filter.Regexps = nil
 		if own := c.Params.Filter; f.UsesFingerprint() {
