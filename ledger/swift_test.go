@@ -170,3 +170,23 @@ func TestParsePlain_Limits(t *testing.T) {
 		})
 	}
 }
+
+// BenchmarkParse compares the fast path with the general one, which uses jsontext.
+func BenchmarkParse(b *testing.B) {
+	leaf := []byte(`{"actor":"op-1","at":"2026-12-07T09:00:00.123456789Z","body":{"id":"c-1","kind":"stop","params":{"level":"L3"},` +
+		`"reason":"wrong doses","scope":{"models":["sim-large"]}},"seq":12,"type":"correction.created"}`)
+	b.Run("swift", func(b *testing.B) {
+		for b.Loop() {
+			if _, ok := parsePlain(leaf); !ok {
+				b.Fatal("the leaf is not simple")
+			}
+		}
+	})
+	b.Run("jsontext", func(b *testing.B) {
+		for b.Loop() {
+			if _, _, err := parseAny(leaf); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+}

@@ -3,6 +3,7 @@
 package keyfile
 
 import (
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 
@@ -16,20 +17,15 @@ var Log atomic.Pointer[slog.Logger]
 // MaxSize is the largest file that Read accepts, in bytes. It leaves room for a bundle of certificates.
 const MaxSize = 16 << 20
 
-// Read returns the text of a file in UTF-8. A file that is not text is returned unchanged, so that no error
-// shows a byte of a secret; its parser then refuses it.
+// Read returns the text of a file in UTF-8. No error contains a part of the file.
 func Read(path string) ([]byte, error) {
 	data, err := bounded.ReadFile(path, MaxSize)
 	if err != nil {
 		return nil, err
 	}
-	return Decode(data), nil
-}
-
-// Decode is Read for content that was read already.
-func Decode(data []byte) []byte {
-	if text, err := textfile.Decode(data); err == nil {
-		return text
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s, %w", path, err)
 	}
-	return data
+	return text, nil
 }

@@ -79,7 +79,7 @@ func TestLoadNamesTheLine(t *testing.T) {
 		"long":          {"users", "a\n" + strings.Repeat("x", MaxEntryBytes+1), 2, "the limit is 512"},
 		"endless":       {"users", "a\n\n" + strings.Repeat("x", bufferBytes+1), 3, "65536"},
 		"not UTF-8":     {"keys", "k-1\n\xff\n", 2, "UTF-8"},
-		"a file format": {"users", "a\x00b", 1, "binary data"},
+		"a file format": {"users", "a\x00b", 1, "NUL character"},
 		"a table":       {"users", "a\nb\tc", 2, "control"},
 		"address":       {"ips", "192.0.2.1\n192.0.2.300", 2, "192.0.2.0/24"},
 		"zone":          {"ips", "fe80::1%eth0", 1, "IPv6 zone"},
@@ -376,9 +376,6 @@ func FuzzLoad(f *testing.F) {
 		s, err := read(dimension, strings.NewReader(text))
 		if err != nil {
 			return
-		}
-		if endsInCarriage([]byte(text)) {
-			text = strings.ReplaceAll(text, "\r", "\n")
 		}
 		for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 			line = strings.TrimSpace(line)

@@ -123,12 +123,6 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 		return nil, nil, readError(err, 1)
 	}
 	x := &reading{Options: o, set: s}
-	if endsInCarriage(sample) {
-		in = bufio.NewReaderSize(carriage{in}, bufferBytes)
-		if sample, err = in.Peek(bufferBytes); err != nil && err != io.EOF {
-			return nil, nil, readError(err, 1)
-		}
-	}
 	x.spacing = findSpacing(dimension, s.firstLines(sample))
 	if o.Lines {
 		err = x.lines(in, nil)
@@ -223,40 +217,6 @@ func majority(sorted []uint64) int {
 		return 0
 	}
 	return n
-}
-
-// endsInCarriage reports whether lines end in "\r" alone, as spreadsheets on a Mac write them. Their
-// quoted values can still contain "\n".
-func endsInCarriage(sample []byte) bool {
-	if bytes.IndexByte(sample, '\n') < 0 {
-		return bytes.IndexByte(sample, '\r') >= 0
-	}
-	quoted, alone, feeds := false, 0, 0
-	for i, b := range sample {
-		switch {
-		case b == '"':
-			quoted = !quoted
-		case quoted:
-		case b == '\n':
-			feeds++
-		case b == '\r' && i+1 < len(sample) && sample[i+1] != '\n':
-			alone++
-		}
-	}
-	return alone > feeds
-}
-
-// carriage is a reader that replaces "\r" by "\n".
-type carriage struct{ r io.Reader }
-
-func (c carriage) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	for i, b := range p[:n] {
-		if b == '\r' {
-			p[i] = '\n'
-		}
-	}
-	return n, err
 }
 
 func readError(err error, line int) error {

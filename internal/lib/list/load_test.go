@@ -22,7 +22,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 	}{
 		"one a line":                {"user-1\nuser-2\nuser-3\n", strict, "", ""},
 		"blanks and Windows":        {"\ufeff user-1\t\r\n\r\nuser-2\u00a0\r\nuser-3", strict, "", ""},
-		"old line ends":             {"user-1\ruser-2\ruser-3\r", strict, "", ""},
+		"old line ends":             {"user-1\ruser-2\ruser-3\r", strict, "", "line break"},
 		"a header":                  {"user_id,email,note\nuser-1,a@x,\nuser-2,b@x,spam\nuser-3,,\"a, b\"\n", strict, "user_id", ""},
 		"a header, not strict":      {"user_id,email,note\nuser-1,a@x,\nuser-2,b@x,spam\nuser-3,,\"a, b\"\n", Format{}, "user_id", ""},
 		"semicolons":                {"email;User ID\na@x;user-1\nb@x;user-2\n;user-3\n;\n", strict, "User ID", ""},
@@ -70,7 +70,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 		"a web page":                {"\n<!DOCTYPE html>\n<p>502</p>\n", Format{}, "", "web page"},
 		"JSON":                      {`{"error":"not found"}`, strict, "", "JSON"},
 		"a spreadsheet":             {"PK\x03\x04\x14\x00\x00", strict, "", "CSV UTF-8"},
-		"Windows-1252":              {"user-1\nM\xfcller\n", strict, "", "line 2: byte 0xfc is not UTF-8, and the file looks like Windows-1252"},
+		"Windows-1252":              {"user-1\nM\xfcller\n", strict, "", "line 2: the file is not in UTF-8"},
 		"each line, as it is asked": {"user-1\nuser-2\nuser-3", Format{Lines: true}, "", ""},
 	} {
 		s, r, err := Load("users", strings.NewReader(c.text), Options{Format: c.format})

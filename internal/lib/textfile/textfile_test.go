@@ -54,20 +54,16 @@ func TestWhatIsNotTextIsRefused(t *testing.T) {
 		line int
 		says string
 	}{
-		{"one\ntwo\ncaf\xe9\n", 3, "Windows-1252"},
-		{"M\xfcller", 1, "Windows-1252"},
-		{fill + "M\xfcller", 5001, "iconv -f WINDOWS-1252 -t UTF-8"},
-		{strings.Repeat("é", 50_000) + "\xfc.", 1, "byte 0xfc"},
-		{"\xcf\xf0\xe8\xe2\xe5\xf2", 1, "a legacy encoding"},
-		{"a\nb\xe6\x96", 2, "truncated"},
-		{"a\x00\n\x00b\x00c\x00", 1, "UTF-16 without a byte-order mark"},
-		{"\x7fELF and then\x00 a long binary text", 1, "binary data"},
-		{"PK\x03\x04\x14\x00", 1, "CSV UTF-8"},
-		{"\x1f\x8b\x08\x00", 1, "unpack it first"},
-		{"\xff\xfe\x00\x00a\x00\x00\x00", 1, "UTF-32"},
-		{"\xff\xfea\x00\n\x00b", 2, "ends in the middle of a character"},
-		{"\xff\xfea\x00\x00\xd8a\x00", 1, "incomplete character"},
-		{"\xff\xfea\x00\x00\xd8", 1, "ends in the middle of a character"},
+		{"one\ntwo\ncaf\xe9\n", 3, "not in UTF-8"}, // Windows-1252
+		{fill + "M\xfcller", 5001, "not in UTF-8"},
+		{"\xcf\xf0\xe8\xe2\xe5\xf2", 1, "not in UTF-8"}, // Windows-1251
+		{"a\nb\xe6\x96", 2, "not in UTF-8"},             // cut short
+		{"a\x00\n\x00b\x00c\x00", 1, "NUL"},             // UTF-16 without a mark
+		{"PK\x03\x04\x14\x00", 1, "CSV UTF-8"},          // a spreadsheet
+		{"\xff\xfe\x00\x00a\x00\x00\x00", 1, "NUL"},     // UTF-32
+		{"\xff\xfea\x00\n\x00b", 2, "damaged"},          // UTF-16, cut short
+		{"\xff\xfea\x00\x00\xd8a\x00", 1, "damaged"},    // half of a surrogate pair
+		{"ann\nM\ufffdller\n", 2, "damaged"},            // saved again by an editor that misread it
 	} {
 		_, err := textfile.Decode([]byte(c.data))
 		var e *textfile.Error
@@ -76,16 +72,6 @@ func TestWhatIsNotTextIsRefused(t *testing.T) {
 		}
 		if _, err := io.ReadAll(textfile.NewReader(strings.NewReader(c.data))); !errors.As(err, &e) || e.Line != c.line {
 			t.Errorf("%.20q, as a reader: %v", c.data, err)
-		}
-	}
-}
-
-func TestAnErrorNamesTheCharacter(t *testing.T) {
-	long := strings.Repeat("é", 50_000) // longer than one block
-	for text, col := range map[string]int{"ab\xfc": 3, "ab\né\xfc": 2, long + "\xfc": 50_001, long + "\na\x00": 2} {
-		var e *textfile.Error
-		if _, err := textfile.Decode([]byte(text)); !errors.As(err, &e) || e.Col != col {
-			t.Errorf("%.10q: %+v; want column %d", text, e, col)
 		}
 	}
 }
@@ -110,24 +96,4 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("Decode: %q, %v; NewReader: %q, %v", whole, err, parts, err2)
 		}
 	})
-}
-
-func TestABlankThatIsNoneIsFound(t *testing.T) {
-	for _, c := range []struct {
-		text string
-		line int
-		col  int
-		says string
-	}{
-		{"a:\n  b: c\n", 2, 0, ""},
-		{"a:\n \u00a0b: c\n", 2, 2, "a no-break space (U+00A0)"},
-		{"a:\n  b:\u00a0c\n", 2, 5, "a no-break space"},
-		{"- \u3000x", 1, 3, "U+3000"},
-		{"a: 10\u00a0000 and so on", 1, 0, ""},
-		{"a:\u00a0b", 2, 0, ""},
-	} {
-		if col, says := textfile.FalseBlank([]byte(c.text), c.line); col != c.col || !strings.Contains(says, c.says) || (says == "") != (c.says == "") {
-			t.Errorf("%q, line %d: column %d, %q", c.text, c.line, col, says)
-		}
-	}
 }

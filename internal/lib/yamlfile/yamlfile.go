@@ -14,7 +14,6 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
 
@@ -111,7 +110,6 @@ func (r *Reader) Read(name string, data []byte, into any) {
 
 // readFile parses a file, and passes its body to readBody unless the file is empty or malformed.
 func (r *Reader) readFile(name string, data []byte, readBody func(*decoder, ast.Node)) {
-	before := len(r.Faults)
 	d := &decoder{Reader: r, file: name}
 	text, ok := d.text(data)
 	if !ok {
@@ -120,17 +118,6 @@ func (r *Reader) readFile(name string, data []byte, readBody func(*decoder, ast.
 	if body := d.parse(string(text)); body != nil {
 		d.collect(body)
 		readBody(d, body)
-	}
-	// In a line with a character that only looks like a blank, the parser sees another name or another level, and
-	// its message names those.
-	for i := before; i < len(r.Faults); i++ {
-		f := &r.Faults[i]
-		if f.Line == 0 {
-			continue
-		}
-		if col, detail := textfile.FalseBlank(text, f.Line); col > 0 {
-			*f = Fault{Position: Position{f.File, f.Line, col}, Detail: detail}
-		}
 	}
 }
 

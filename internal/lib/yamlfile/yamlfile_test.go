@@ -32,12 +32,12 @@ func TestFaultsNamePlaceAndWhatWasMeant(t *testing.T) {
 		"name: a\nname: b\n":                   "f:2:1: name: this field occurs twice; it is already set on line 1",
 		"books:\n  - name: &a x\n    <<: *a\n": "f:3:5: books[0]: ...merge keys (<<)...",
 		"name: *a\n":                           "f:1:7: name: ...alias *a...anchor &a...",
-		"count: 1\n\u00a0name: a\n":            "f:2:1: ...no-break space (U+00A0)...",
+		"count: 1\n\u00a0name: a\n":            "f:2:1: ...\\u00a0name...did you mean...",
 		"books:\n\t- name: a\n":                "f:2:1: ...tab...spaces...",
 		"books:\n  - name: a\n  \tcount: 1\n":  "f:3:3: ...tab...spaces...",
 		"name: a\n\tcount: 1\n":                "f:2:1: ...tab...spaces...",
 		"[" + strings.Repeat("[", maxDepth):    "f:1:33: ...32 levels...",
-		"count: 1\n\xff":                       "f:2:1: byte 0xff is not UTF-8, and the file looks like Windows-1252; save the file as UTF-8, or run: iconv -f WINDOWS-1252 -t UTF-8",
+		"count: 1\n\xff":                       "f:2:1: the file is not in UTF-8 or UTF-16; save the file as UTF-8...",
 	} {
 		r := &Reader{Tag: "yaml", MaxWords: 1000}
 		r.Read("f", []byte(text), &shelf{})

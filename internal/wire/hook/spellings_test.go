@@ -157,11 +157,10 @@ func TestRead_AcceptsTheEncodingsOfWindows(t *testing.T) {
 	const mark = "\uFEFF"
 	check := promptCheck(hook.ClaudeCode, "s", "grüß 🌍") + "\r\n"
 	for name, body := range map[string]string{
-		"UTF-8":                   mark + check,
-		"UTF-8 with two marks":    mark + mark + check,
-		"UTF-16LE":                encodeUTF16(binary.LittleEndian, mark+check),
-		"UTF-16BE":                encodeUTF16(binary.BigEndian, mark+check),
-		"UTF-16LE without a mark": encodeUTF16(binary.LittleEndian, check),
+		"UTF-8":                mark + check,
+		"UTF-8 with two marks": mark + mark + check,
+		"UTF-16LE":             encodeUTF16(binary.LittleEndian, mark+check),
+		"UTF-16BE":             encodeUTF16(binary.BigEndian, mark+check),
 	} {
 		if got := summarize(hook.ClaudeCode, body); got != "s asks grüß 🌍" {
 			t.Errorf("%s: got %q", name, got)

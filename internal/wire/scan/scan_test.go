@@ -191,6 +191,25 @@ func BenchmarkChat220KB(b *testing.B) {
 	})
 }
 
+// BenchmarkChat1KB shows the cost of a short request, in which structure outweighs text.
+func BenchmarkChat1KB(b *testing.B) {
+	body := chat(1 << 10)
+	b.Run("scan", func(b *testing.B) {
+		for b.Loop() {
+			if err := Valid(body); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+	b.Run("jsontext", func(b *testing.B) {
+		for b.Loop() {
+			if !jsontext.Value(body).IsValid() {
+				b.Fatal("refused")
+			}
+		}
+	})
+}
+
 func BenchmarkManyMembers(b *testing.B) {
 	var sb strings.Builder
 	sb.WriteByte('{')

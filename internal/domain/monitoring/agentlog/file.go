@@ -11,9 +11,8 @@ import (
 	"syscall"
 
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
 
@@ -85,8 +84,7 @@ func openRegular(path string) (*regularFile, error) {
 
 // read reads a log's records. Unless it has read them all, it returns the reason for a Skip.
 func (l *sessionLog) read(ctx context.Context, content io.Reader) (reason string) {
-	decoded := transform.NewReader(content, unicode.BOMOverride(transform.Nop))
-	input := bufio.NewReaderSize(decoded, 64<<10)
+	input := bufio.NewReaderSize(textfile.NewLenientReader(content), 64<<10)
 	var reader recordReader = &lineReader{input: input}
 	unit := "line"
 	if startsWithList(input) {

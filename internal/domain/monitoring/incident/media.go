@@ -3,7 +3,6 @@ package incident
 import (
 	"archive/zip"
 	"bytes"
-	"encoding/binary"
 	"encoding/json/jsontext"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
 
@@ -83,12 +83,6 @@ func Sniff(content []byte) (media, running string) {
 			return m.media, ""
 		}
 	}
-	if bytes.HasPrefix(content, []byte{0xff, 0xfe}) || bytes.HasPrefix(content, []byte{0xfe, 0xff}) {
-		if t := wide(content); markup(t) {
-			return Opaque, "HTML, SVG or XML"
-		}
-		return Opaque, ""
-	}
 	if markup(content) {
 		return Opaque, "HTML, SVG or XML"
 	}
@@ -146,31 +140,14 @@ func plain(content []byte) bool {
 	return true
 }
 
-// wide extracts the ASCII characters from UTF-16, as far as markup checks them.
-func wide(content []byte) []byte {
-	order := binary.ByteOrder(binary.LittleEndian)
-	if content[0] == 0xfe {
-		order = binary.BigEndian
-	}
-	var out []byte
-	for i := 2; i+1 < len(content) && len(out) < markupWindow; i += 2 {
-		if u := order.Uint16(content[i:]); u < 0x80 {
-			out = append(out, byte(u))
-		} else {
-			out = append(out, '?')
-		}
-	}
-	return out
-}
-
 // markupWindow is how many bytes browsers check for markup, and so do we.
 const markupWindow = 4096
 
 // markup reports whether a browser might treat content as HTML, SVG or XML: it begins with a
 // known tag, after blanks, or has a script or an SVG within the window.
 func markup(content []byte) bool {
-	b := bytes.TrimPrefix(content, []byte("\xef\xbb\xbf"))
-	b = bytes.TrimLeft(b[:min(len(b), 1<<20)], " \t\r\n\f\x00\v")
+	b, _ := io.ReadAll(io.LimitReader(textfile.NewLenientReader(bytes.NewReader(content)), 1<<20)) // Reading from memory cannot fail.
+	b = bytes.TrimLeft(b, " \t\r\n\f\x00\v")
 	b = bytes.ToLower(b[:min(len(b), markupWindow)])
 	for _, a := range active {
 		if bytes.HasPrefix(b, []byte(a)) {
