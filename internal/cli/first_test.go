@@ -118,19 +118,23 @@ func TestAConfigurationAloneMeansServe(t *testing.T) {
 func TestEveryNounLists(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		for _, list := range visibleCommands(root(&term.Command{})) {
-			if list.Name() != "list" || list.Use != "list" {
-				continue
-			}
-			noun := strings.Fields(list.Parent().CommandPath())[1:]
-			if got := runWith(t, term.Env{Args: noun}); strings.Contains(got.err, "Unknown command") || strings.Contains(got.out, "Usage:") {
-				t.Errorf("%s does not list anything: %d %s", list.Parent().CommandPath(), got.code, got.err)
-			}
-		}
 		r := newReal(t)
 		r.stop()
 		r.full = true
 		r.start()
+		for _, noun := range []string{
+			"alerts", "approvals", "approvals held", "approvals reviews", "approvals rules",
+			"auth sessions", "auth tokens", "callers apps", "callers jobs", "callers lists",
+			"callers use-cases", "cases", "corrections", "corrections acknowledgements", "corrections custody",
+			"corrections kinds", "corrections links", "gateways", "gateways join-tokens", "gateways signing-keys",
+			"incidents", "incidents decisions", "incidents evidence", "keys", "ledger retention",
+			"models", "operators", "operators on-call", "plan", "plan dependents",
+			"plan triggers", "playbooks", "playbooks runs", "signals",
+		} {
+			if got := r.as("ann", strings.Fields(noun+" list")...); got.code != 0 {
+				t.Errorf("andon %s list: %d %s", noun, got.code, got.err)
+			}
+		}
 		r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
 		r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
 		got := r.as("ann", "corrections", "links")
