@@ -59,7 +59,7 @@ var fields = indexFields([]Field{
 	{Name: "id", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, MaxBytes: MaxValueBytes},
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
 	{Name: "params", Class: EffectField, InOrders: true, requires: []Requirement{
-		{Protocol: 8, Option: "A filter with built-in rules", isUsed: func(c *Correction) bool { return c.Params.Ready != nil }},
+		{Protocol: 8, Option: "A filter with built-in rules", isUsed: (*Correction).hasRulesWithoutPatterns},
 	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},

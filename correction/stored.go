@@ -22,6 +22,12 @@ func (c *Correction) deriveNeeds() []string {
 	return setMember(needs, "returned.names", c.returnsByName())
 }
 
+// hasRulesWithoutPatterns reports whether a filter has built-in rules, but not the copy of their patterns that release 0.7
+// stored with them, and that its gateways need.
+func (c *Correction) hasRulesWithoutPatterns() bool {
+	return c.Params.Ready != nil && !slices.Contains(c.Needs, "filter.ready")
+}
+
 // setMember returns names with or without one name. It does not write to names.
 func setMember(names []string, name string, isMember bool) []string {
 	at := slices.Index(names, name)

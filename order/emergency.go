@@ -34,6 +34,10 @@ type Emergency struct {
 	NotAfter    time.Time               `json:"not_after"`
 	By          string                  `json:"by"`          // who signed it, for the ledger
 	Corrections []correction.Correction `json:"corrections"` // ids "<ID>-1", "<ID>-2", …
+
+	// Protocol is the lowest one that can enforce the corrections, or zero for any. It makes a gateway of release 0.7 reject
+	// the order at once. Otherwise that gateway would store it, and then fail to compile every later policy.
+	Protocol int `json:"protocol,omitzero"`
 }
 
 // NewEmergency returns a valid emergency order that can be accepted for window from now on. It
@@ -54,6 +58,7 @@ func NewEmergency(by string, now time.Time, window time.Duration, cs ...correcti
 			c.AppliedAt = now
 		}
 		e.Corrections = append(e.Corrections, c)
+		e.Protocol = max(e.Protocol, c.FindRequirement().Protocol)
 	}
 	return e, e.Validate()
 }

@@ -259,6 +259,9 @@ func OpenEmergency(data []byte, trust Trust) (Emergency, error) {
 	if err != nil {
 		return e, err
 	}
+	if e.Protocol > Protocol {
+		return Emergency{}, fmt.Errorf("the emergency order is %w: it needs a newer release of Andon", ErrMalformed)
+	}
 	if err := e.Validate(); err != nil {
 		return Emergency{}, fmt.Errorf("the emergency order is %w: %w", ErrMalformed, err)
 	}

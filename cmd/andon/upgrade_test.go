@@ -48,6 +48,7 @@ func TestUpgrade_OneProgramAtATime(t *testing.T) {
 	limited := f.createKey("globex")
 	f.mustRun("block", "org=initech", "--reason", "abuse")
 	f.mustRun("limit", "key="+limited.ID, "--requests", "1/1d", "--reason", "abuse")
+	f.mustRun("filter", "--ready", "sql", "--all", "--reason", "agents")
 	f.expectStatus(http.StatusOK, first, limited, "small")
 	f.awaitOutput(`"verdict":"verified"`, "corrections", "show", "c-1", "-o", "json")
 	stopTraffic := f.startTraffic()
@@ -56,6 +57,7 @@ func TestUpgrade_OneProgramAtATime(t *testing.T) {
 	stopProcesses(syscall.SIGTERM, f.control)
 	f.awaitTraffic()
 	f.startControl()
+	f.expectNewRulesToBeRefused(last)
 	f.expectCommandsToReach(last)
 	f.expectNothingVerified(first, last)
 
@@ -214,6 +216,24 @@ func (f *upgradingFleet) expectCommandsToReach(gateways ...*upgradedGateway) {
 	expectStatus(http.StatusUnauthorized)
 }
 
+// expectNewRulesToBeRefused sends an older gateway what it cannot compile. It must say so, and stay as it is.
+func (f *upgradingFleet) expectNewRulesToBeRefused(older *upgradedGateway) {
+	f.Helper()
+	f.mustRun("emergency", "sign", "--key", "emergency.key", "--kind", "capability", "--params", `{"ready":["git"]}`, "--all", "--reason", "agents", "-f", "rules.json")
+	output, err := f.command("emergency", "send", "rules.json", "--to", "http://"+older.admin).CombinedOutput()
+	if err == nil {
+		f.Errorf("%s has accepted the emergency order: %s", older.name, output)
+	}
+	f.Logf("%s", output)
+
+	// It can still read the filter that its own release has created.
+	f.await("both gateways", func() bool { return strings.Count(f.mustRun("gateways", "-o", "json"), `"state":"synced"`) == 2 })
+	var policy api.PointList
+	f.readJSON(&policy, "gateways")
+	f.mustRun("lift", "c-3", "--reason", "a mistake")
+	f.mustRun("corrections", "revert", "--revision", fmt.Sprint(policy.Revision), "--reason", "undo", "--yes")
+}
+
 // expectNothingVerified also checks that the status and a refused command name the older gateways.
 func (f *upgradingFleet) expectNothingVerified(older ...*upgradedGateway) {
 	f.Helper()
@@ -227,7 +247,7 @@ func (f *upgradingFleet) expectNothingVerified(older ...*upgradedGateway) {
 	}
 	summary, _ := f.command("status", "--all").Output()
 	refusal, err := f.command("filter", "--ready", "git", "--all", "--reason", "agents").CombinedOutput()
-	if len(list) != 2 || strings.Count(strings.Join(strings.Fields(string(summary)), " "), "older release") != 1 || err == nil {
+	if len(list) != 3 || strings.Count(strings.Join(strings.Fields(string(summary)), " "), "older release") != 1 || err == nil {
 		f.Errorf("there are %d corrections, and the commands print:\n%s\n%s", len(list), summary, refusal)
 	}
 	for _, gateway := range f.gateways {

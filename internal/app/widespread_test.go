@@ -185,11 +185,11 @@ func TestWidespreadTemplate_WrapperIsNeverSuggested(t *testing.T) {
 	if !readOutput[api.Preview](g, "andon filter --all --preview --common --like "+ordinary).Prompt.Exact {
 		t.Error("--common includes the wrapper that all customers send")
 	}
-	out = g.mustRun("andon requests --common --like " + ordinary)
+	out = g.mustRun("andon requests related --common " + ordinary)
 	if !strings.Contains(out, "ordinary customers") || strings.Contains(out, "next:") {
 		t.Errorf("the widest search says:\n%s", out)
 	}
-	found := readOutput[api.RequestList](g, "andon requests --common-text --like "+reported).Like
+	found := readOutput[api.RequestList](g, "andon requests related --common-text "+reported).Like
 	if len(found.Callers) > 3 || !slices.ContainsFunc(found.Notes, func(note string) bool { return strings.Contains(note, "own template") }) {
 		t.Errorf("the search lists %d callers, and notes %q", len(found.Callers), found.Notes)
 	}

@@ -22,7 +22,7 @@ func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 		}
 	}
 	for saved, says := range map[string]string{
-		"control:\n  listen: caf\xe9\n":               ":2:1: the file is not in UTF-8 or UTF-16",
+		"control:\n  listen: caf\xe9\n":               ":2: the file is not in UTF-8 or UTF-16",
 		"control:\n\u00a0\u00a0listen: 127.0.0.1:1\n": `unknown field "\u00a0\u00a0listen"`,
 	} {
 		_, err := Load(Options{File: write(t, saved), Lookup: env()})

@@ -89,7 +89,9 @@ Choose one action: --stop, --block, --disable, --kind with --params, or --correc
 with --key-id. Deliver the file with "andon emergency send" before --valid runs out. The correction
 then stays active until --for runs out or you lift it.`,
 		Example: `  andon emergency sign --key emergency.key --stop L3 --model sim-large --reason "out of control" -f order.json
-  andon emergency sign --key emergency.key --kind access --params '{"mode":"block"}' --org acme --reason "stolen key" -f order.json`,
+  andon emergency sign --key emergency.key --kind access --params '{"mode":"block"}' --org acme --reason "stolen key" -f order.json
+  andon emergency sign --key emergency.key --kind capability --params '{"ready":["sql","git"]}' --all --reason "runaway agents" -f order.json
+  andon emergency sign --key emergency.key --kind rate --params '{"metric":"spend","amount":"50","window":"1d"}' --org acme --reason "stolen key" -f order.json`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return c.emergencySign(&e) },
 	}

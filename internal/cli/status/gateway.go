@@ -97,7 +97,7 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 		add("Lease ends", words.Until(p.Lease, c.Now()))
 	}
 	add("Credential", p.Credential)
-	add("Version", p.Version)
+	add("Version", markOlder(p.Version, p.IsOlder))
 	term.Table(c.Stdout, rows)
 }
 

@@ -219,10 +219,7 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 			note = words.Join(" ", "An overload has recently refused "+words.Plural(p.Overload.Requests, "request")+".", note)
 		}
 		note = words.Join(" ", p.LimitsWarning(), note)
-		version := c.Cut(term.Dash(p.Version), 40)
-		if p.IsOlder {
-			version += " (older)"
-		}
+		version := markOlder(c.Cut(term.Dash(p.Version), 40), p.IsOlder)
 		received := strconv.FormatUint(p.Revision, 10)
 		if p.LastSeen.IsZero() && p.Revision == 0 { // It has not reported to this control plane.
 			received = "-"
@@ -433,3 +430,11 @@ func (c *command) listOrShowCorrections(ctx context.Context, args []string, o co
 
 // mostTexts bounds how many texts of a filter are shown to people.
 const mostTexts = 20
+
+// markOlder adds a mark to the version of a gateway that has a lower protocol than the control plane.
+func markOlder(version string, isOlder bool) string {
+	if isOlder {
+		return version + " (older)"
+	}
+	return version
+}

@@ -117,14 +117,10 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 	if o.Like != nil {
 		s.key = o.Like.key
 	}
-	in := bufio.NewReaderSize(textfile.NewReader(r), bufferBytes)
+	in := bufio.NewReaderSize(&lineEndChecker{from: textfile.NewReader(r), line: 1}, bufferBytes)
 	sample, err := in.Peek(bufferBytes)
 	if err != nil && err != io.EOF {
 		return nil, nil, readError(err, 1)
-	}
-	firstLine, _, _ := bytes.Cut(sample, []byte("\n"))
-	if bytes.ContainsRune(bytes.TrimSpace(firstLine), '\r') {
-		return nil, nil, &LineError{Line: 1, Detail: `the line ends with a carriage return alone; save the file with LF or CRLF line ends (in a spreadsheet, choose "CSV UTF-8")`}
 	}
 	x := &reading{Options: o, set: s}
 	x.spacing = findSpacing(dimension, s.firstLines(sample))

@@ -22,6 +22,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 	}{
 		"one a line":                {"user-1\nuser-2\nuser-3\n", strict, "", ""},
 		"blanks and Windows":        {"\ufeff user-1\t\r\n\r\nuser-2\u00a0\r\nuser-3", strict, "", ""},
+		"one old line end":          {"u-0\n# banned\ru-1\nu-2\n", strict, "", "line 2: the line ends with a carriage return alone"},
 		"old line ends":             {"user-1\ruser-2\ruser-3\r", strict, "", "carriage return alone"},
 		"a header":                  {"user_id,email,note\nuser-1,a@x,\nuser-2,b@x,spam\nuser-3,,\"a, b\"\n", strict, "user_id", ""},
 		"a header, not strict":      {"user_id,email,note\nuser-1,a@x,\nuser-2,b@x,spam\nuser-3,,\"a, b\"\n", Format{}, "user_id", ""},

@@ -28,7 +28,7 @@ const (
 func (d *decoder) text(data []byte) ([]byte, bool) {
 	text, err := textfile.Decode(data)
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
-		d.lose(Fault{Position: Position{d.file, bad.Line, 1}, Detail: bad.Cause + "; " + bad.Fix})
+		d.lose(Fault{Position: Position{d.file, bad.Line, 0}, Detail: bad.Cause + "; " + bad.Fix})
 		return nil, false
 	}
 	return text, true

@@ -37,7 +37,7 @@ func TestFaultsNamePlaceAndWhatWasMeant(t *testing.T) {
 		"books:\n  - name: a\n  \tcount: 1\n":  "f:3:3: ...tab...spaces...",
 		"name: a\n\tcount: 1\n":                "f:2:1: ...tab...spaces...",
 		"[" + strings.Repeat("[", maxDepth):    "f:1:33: ...32 levels...",
-		"count: 1\n\xff":                       "f:2:1: the file is not in UTF-8 or UTF-16; save the file as UTF-8...",
+		"count: 1\n\xff":                       "f:2: the file is not in UTF-8 or UTF-16; save the file as UTF-8...",
 	} {
 		r := &Reader{Tag: "yaml", MaxWords: 1000}
 		r.Read("f", []byte(text), &shelf{})

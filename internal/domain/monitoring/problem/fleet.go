@@ -40,7 +40,10 @@ func findUnrecordedOrders(gateways []api.Point) (items []api.WaitingItem) {
 			holders[id] = append(holders[id], &gateways[i])
 		}
 	}
-	const advice = "If this persists, add the public key that signed the order to the control plane's gateway.emergency_trust setting, and restart the control plane"
+	advice := "If this persists, add the public key that signed the order to the control plane's gateway.emergency_trust setting, and restart the control plane"
+	if slices.ContainsFunc(gateways, func(p api.Point) bool { return p.IsOlder }) {
+		advice = "The control plane cannot record an order that an older gateway could not enforce, so upgrade or delete those gateways. " + advice
+	}
 	for _, id := range slices.Sorted(maps.Keys(holders)) {
 		items = append(items, api.WaitingItem{
 			Kind:   Emergency.Name,
