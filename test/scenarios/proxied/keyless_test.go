@@ -47,7 +47,7 @@ func TestRollback_UsesTheVerifiedOrganization(t *testing.T) {
 			}
 		}
 		c.run("changes", "(rolled back by c-1)")
-		c.run("probe c-1")
+		c.run("corrections probe c-1")
 		c.run("corrections show c-1", "Verdict verified")
 		if output, code := c.RunCommand("rollback", id, "--reason", "again", "--yes"); code == 0 {
 			c.t.Errorf("the change was rolled back twice: %s", output)
