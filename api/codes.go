@@ -16,6 +16,7 @@ var Codes = map[string]code{
 	"idempotency_conflict": {409, "The idempotency key was used for another request"},
 	"not_in_force":         {409, "The correction is no longer active"},
 	"older_gateways":       {409, "Some gateways would enforce a much stricter correction"},
+	"needs_consent":        {409, "The command may not do what was meant"},
 	"upgrade_required":     {409, "A gateway must be upgraded first"},
 	"cannot_roll_back":     {409, "The change cannot be rolled back"},
 	"point_live":           {409, "The gateway is still connected"},

@@ -359,6 +359,9 @@ type Signal struct {
 	Text       string            `json:"text,omitempty"` // not in lists
 	Data       jsontext.Value    `json:"data,omitempty"` // in lists only if a gateway sent it
 
+	Personal []string `json:"personal,omitempty"` // the hashes by which its texts can be erased, the newest last; not in lists
+	Erased   bool     `json:"erased,omitzero"`    // its newest text was erased
+
 	Gateway string             `json:"gateway,omitempty"` // that sent it
 	Amounts map[string]float64 `json:"amounts,omitempty"` // in lists only if a gateway sent it
 	Score   *float64           `json:"score,omitempty"`

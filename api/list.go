@@ -33,14 +33,15 @@ type ListAnswer struct {
 // ListLoad says what was read from an uploaded text and what changed. Only the answer to the
 // upload has it, since entries are not stored in readable form.
 type ListLoad struct {
-	Added    int64    `json:"added"`            // number of new entries
-	Removed  int64    `json:"removed"`          // number of removed entries
-	Kept     int64    `json:"kept,omitzero"`    // number of entries that the text lacks, and that stay because they were added by hand
-	Column   string   `json:"column,omitempty"` // column of the table that was used; missing: each line is an entry
-	First    string   `json:"first,omitempty"`  // first entry that was read
-	Last     string   `json:"last,omitempty"`
-	Comments int      `json:"comments,omitzero"` // number of lines that begin with # and were left out
-	Back     []string `json:"back,omitempty"`    // some entries of the text that had been removed by hand
+	Added     int64    `json:"added"`                // number of new entries
+	Removed   int64    `json:"removed"`              // number of removed entries
+	Kept      int64    `json:"kept,omitzero"`        // number of entries that the text lacks, and that stay because they were added by hand
+	Column    string   `json:"column,omitempty"`     // column of the table that was used; missing: each line is an entry
+	OrgColumn string   `json:"org_column,omitempty"` // the column that says to which organization each user belongs
+	First     string   `json:"first,omitempty"`      // first entry that was read
+	Last      string   `json:"last,omitempty"`
+	Comments  int      `json:"comments,omitzero"` // number of lines that begin with # and were left out
+	Back      []string `json:"back,omitempty"`    // some entries of the text that had been removed by hand
 }
 
 // List is a named list, without its entries.

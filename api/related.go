@@ -129,19 +129,23 @@ type Unmasking struct {
 
 // NewUserErasure asks gateways to delete what they keep about an end user for finding related callers.
 type NewUserErasure struct {
-	User   string `json:"user"` // a pseudonym or a name
+	User   string `json:"user"`          // a pseudonym or a name
+	Org    string `json:"org,omitempty"` // the user's organization; default: all
 	Reason string `json:"reason"`
+
+	Accept []string `json:"accept,omitempty"` // shared_user erases the users of all organizations that have one of this name
 }
 
 // UserErasure says that an end user is erased. Gateways do it within seconds, or when they are back.
 type UserErasure struct {
-	User    string          `json:"user"`    // the pseudonym
+	User    string          `json:"user"` // the pseudonym
+	Org     string          `json:"org,omitempty"`
 	Remains []RemainingCopy `json:"remains"` // what the erasure does not reach, or not yet
 }
 
 // RemainingCopy is a place that may still have text of an erased end user.
 type RemainingCopy struct {
-	Kind   string        `json:"kind" enum:"gateway,system_prompts,eval,pause,outside,request_store"`
+	Kind   string        `json:"kind" enum:"gateway,system_prompts,eval,pause,outside,request_store,audit_log"`
 	IDs    []string      `json:"ids,omitempty"` // of the gateways, snapshots, eval or holds, as far as they are known
 	Detail string        `json:"detail"`
 	Action *words.Action `json:"action,omitempty"` // deletes the copy
@@ -154,6 +158,7 @@ const (
 	RemainsInEval    = "eval"
 	RemainsInPause   = "pause"
 	RemainsOutside   = "outside"
+	RemainsInLedger  = "audit_log"
 	RemainsInStore   = "request_store" // ClickHouse has not finished the erasure
 )
 

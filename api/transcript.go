@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -92,6 +93,13 @@ type EvidenceTranscript struct {
 	Encrypted bool `json:"encrypted,omitzero"` // reading it needs a gateway with the transcript key; false if release 0.4 took or supplied it
 
 	SystemPrompts bool `json:"system_prompts,omitzero"` // the file has recent system prompts of the snapshot's models, instead of a session
+}
+
+// IsOf reports whether the file may have text of an end user, who belongs to any organization if org is empty.
+// System prompts without an organization may be anybody's.
+func (t EvidenceTranscript) IsOf(org, user string) bool {
+	mayBeOfOrg := org == "" || t.Org == org || t.SystemPrompts && t.Org == ""
+	return mayBeOfOrg && slices.Contains(t.Users, user)
 }
 
 // SystemPromptsSession is in place of a session's ID in a snapshot's files with system prompts, and in their steps.

@@ -132,8 +132,10 @@ func benchToolkit() ([]Correction, Lists) {
 
 type benchList map[string]bool
 
-func (benchList) Dimension() string       { return "users" }
-func (l benchList) Has(v string) bool     { return l[v] }
+func (benchList) Dimension() string   { return "users" }
+func (l benchList) Has(v string) bool { return l[v] }
+func (benchList) HasPairs() bool      { return false }
+
 func (benchList) HasAddr(netip.Addr) bool { return false }
 
 // benchRequest returns a request with two users, two attributes, three tools and a use case.

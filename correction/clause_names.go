@@ -67,7 +67,7 @@ func (n *returnedNames) holds(q *query) bool {
 		for _, user := range users {
 			if n.returned.has(user) {
 				hasReturned = true
-			} else if n.isInScope(user) {
+			} else if n.isInScope(q.r.Org, user) {
 				return false
 			}
 		}
@@ -75,9 +75,9 @@ func (n *returnedNames) holds(q *query) bool {
 	return hasReturned
 }
 
-func (n *returnedNames) isInScope(user string) bool {
+func (n *returnedNames) isInScope(org, user string) bool {
 	for i := range n.lists {
-		if user != "" && n.lists[i].Has(user) {
+		if user != "" && n.lists[i].hasUser(org, user) {
 			return true
 		}
 	}

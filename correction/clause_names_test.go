@@ -8,8 +8,10 @@ import (
 // userSet is a named list of users.
 type userSet map[string]bool
 
-func (*userSet) Dimension() string       { return "users" }
-func (s *userSet) Has(user string) bool  { return (*s)[user] }
+func (*userSet) Dimension() string      { return "users" }
+func (s *userSet) Has(user string) bool { return (*s)[user] }
+func (*userSet) HasPairs() bool         { return false }
+
 func (*userSet) HasAddr(netip.Addr) bool { return false }
 
 // admitsClaimed reports whether a correction serves a request whose body names some users. The pseudonym of c is

@@ -15,6 +15,7 @@ type List interface {
 	Dimension() string          // users | orgs | keys | ips | attributes | tiers
 	Has(value string) bool      // for every dimension but ips
 	HasAddr(ip netip.Addr) bool // for ips
+	HasPairs() bool             // for users: some entries name an organization too; see JoinPair
 }
 
 // Lists holds the lists that a policy knows, by name. A correction that names a missing one is
@@ -30,6 +31,7 @@ type lost struct{}
 
 func (lost) Dimension() string       { return "" }
 func (lost) Has(string) bool         { return true }
+func (lost) HasPairs() bool          { return false }
 func (lost) HasAddr(netip.Addr) bool { return true }
 
 // listDims maps the names of the dimensions that a list can have.
@@ -77,20 +79,11 @@ func (l *namedList) any(q *query) bool {
 		return true
 	case l.dim == dimIP:
 		return q.ip.IsValid() && l.HasAddr(q.ip)
+	case l.dim == dimUser:
+		isListed := func(user string) bool { return user != "" && l.hasUser(q.r.Org, user) }
+		return slices.ContainsFunc(q.several(dimUser), isListed) || slices.ContainsFunc(q.aliases, isListed)
 	case l.dim.multi():
-		for _, v := range q.several(l.dim) {
-			if v != "" && l.Has(v) {
-				return true
-			}
-		}
-		if l.dim == dimUser {
-			for _, v := range q.aliases {
-				if l.Has(v) {
-					return true
-				}
-			}
-		}
-		return false
+		return slices.ContainsFunc(q.several(l.dim), func(v string) bool { return v != "" && l.Has(v) })
 	}
 	v := q.one(l.dim)
 	return v != "" && l.Has(v)
@@ -109,7 +102,7 @@ func (l *namedList) all(q *query) bool {
 		return l.allOfNames(values)
 	}
 	for _, v := range values {
-		if v == "" || !l.Has(v) || l.dim == dimUser && IsPseudonym(v) {
+		if v == "" || IsPseudonym(v) || !l.hasUser(q.r.Org, v) {
 			return false
 		}
 	}

@@ -111,8 +111,10 @@ func TestNextTakesLists(t *testing.T) {
 
 type sliceList []string
 
-func (sliceList) Dimension() string       { return "users" }
-func (l sliceList) Has(v string) bool     { return slices.Contains(l, v) }
+func (sliceList) Dimension() string   { return "users" }
+func (l sliceList) Has(v string) bool { return slices.Contains(l, v) }
+func (sliceList) HasPairs() bool      { return false }
+
 func (sliceList) HasAddr(netip.Addr) bool { return false }
 
 func TestListOfNoDimension(t *testing.T) {

@@ -18,6 +18,8 @@ type testList struct {
 
 func (l *testList) Dimension() string { return l.dimension }
 func (l *testList) Has(v string) bool { return slices.Contains(l.values, v) }
+func (*testList) HasPairs() bool      { return false }
+
 func (l *testList) HasAddr(a netip.Addr) bool {
 	return slices.ContainsFunc(l.values, func(p string) bool { return oracleIP(p, a) })
 }

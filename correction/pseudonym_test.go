@@ -19,6 +19,7 @@ type listOfUsers struct {
 	has string
 }
 
+func (listOfUsers) HasPairs() bool      { return false }
 func (listOfUsers) Dimension() string   { return "users" }
 func (l listOfUsers) Has(v string) bool { return v == l.has }
 

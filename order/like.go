@@ -160,6 +160,8 @@ type Likeness struct {
 // NameAsk asks for the name behind a pseudonym.
 type NameAsk struct {
 	User string `json:"user"`
+
+	Users []string `json:"users,omitempty"` // asks instead for the organizations of these pseudonyms
 }
 
 // Name answers a NameAsk.
@@ -169,6 +171,8 @@ type Name struct {
 	Orgs    []string `json:"orgs,omitempty"` // for which the user has called
 
 	Spellings []string `json:"spellings,omitempty"` // other spellings of the name in calls of the user
+
+	OrgsByUser map[string][]string `json:"orgs_by_user,omitempty"` // the answer to Users; at most MaxLikeSubjects for each
 }
 
 // TraitTermsAsk asks how traits are to be kept.
@@ -177,6 +181,8 @@ type TraitTermsAsk struct {
 	Have    string `json:"have,omitempty"` // the version that it has applied
 
 	Fingerprint string `json:"fingerprint,omitempty"` // asks instead for the filter's fingerprint with this hash; the answer is its bytes, or empty
+
+	WantsPseudonymKey bool `json:"pseudonym_key,omitzero"` // asks instead for that key, which a gateway with the shared token has not got by joining
 
 	Senders *SenderReport `json:"senders,omitzero"` // has no entries until the control plane has sent a receipt
 }
@@ -187,12 +193,20 @@ type TraitTerms struct {
 	MarkKey []byte       `json:"mark_key,omitempty"`    // the secret for new fingerprints; it changes every week
 	Keep    int64        `json:"keep_seconds,omitzero"` // how long traits are kept; 0: until there is no room
 	Erased  []ErasedUser `json:"erased,omitempty"`
+	Held    []HeldPeriod `json:"held,omitempty"` // the records of these periods must not expire
+
+	PseudonymKey []byte `json:"pseudonym_key,omitempty"` // only if the gateway has asked for it
 
 	Receipt SenderReceipt `json:"receipt,omitzero"` // only if the gateway has sent Senders
 }
 
-// ErasedUser says that gateways have to delete what they knew about a user at some time.
-type ErasedUser struct {
-	User string    `json:"user"` // a pseudonym
-	At   time.Time `json:"at"`
+// HeldPeriod is a time whose requests a legal hold protects. A zero time leaves that end open.
+type HeldPeriod struct {
+	From  time.Time `json:"from,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+}
+
+// Overlaps reports whether the period includes any time from first to last.
+func (p HeldPeriod) Overlaps(first, last time.Time) bool {
+	return !last.Before(p.From) && (p.Until.IsZero() || !first.After(p.Until))
 }

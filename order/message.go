@@ -46,6 +46,9 @@ type Beat struct {
 	// gateway then uses an earlier key, which a restart would lose.
 	HasBadKeyFile bool `json:"bad_key_file,omitzero"`
 
+	// DeletesHeld is set if a limit on disk space has recently forced the gateway to delete records under a legal hold.
+	DeletesHeld bool `json:"deletes_held,omitzero"`
+
 	// Issuers has the identity providers whose tokens the gateway accepts, at most MaxIssuers. LacksIssuerKeys is set if
 	// it has no keys of one of them, or has not been able to renew them for minutes.
 	Issuers         []Issuer `json:"issuers,omitempty"`

@@ -163,6 +163,10 @@ type Lease struct {
 	// record requests get it.
 	StoresRequests bool `json:"stores_requests,omitzero"`
 
+	// KeepsRawIDs holds back sealed IDs until the gateways of release 0.7, which cannot open them, are upgraded. Only
+	// a heartbeat that states a protocol gets it. Without a lease, a gateway seals.
+	KeepsRawIDs bool `json:"keeps_raw_ids,omitzero"`
+
 	// Control planes that share a database send these.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

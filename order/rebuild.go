@@ -15,6 +15,7 @@ type RebuiltRequest struct {
 
 // RequestOrigin says whose erasure applies to a recorded request.
 type RequestOrigin struct {
-	At    time.Time `json:"at"`              // when it began
+	At    time.Time `json:"at"` // when it began
+	Org   string    `json:"org,omitempty"`
 	Users []string  `json:"users,omitempty"` // the pseudonyms of its session's end users
 }

@@ -67,7 +67,8 @@ type RecordedRequest struct {
 	OutputTokens int64     `json:"output_tokens,omitempty"`
 	TraceID      string    `json:"trace_id,omitempty"` // from the caller's traceparent header, or of the span that the gateway has exported
 
-	ProviderID string `json:"provider_id,omitempty"` // the provider's ID of the response
+	ProviderID string `json:"provider_id,omitempty"` // the provider's ID of the response; of a stored one only for roles that may read transcripts
+	IsStored   bool   `json:"stored,omitzero"`       // the request used or made a conversation that the provider stores
 
 	ServedVersion string `json:"served_version,omitempty"` // the model that the provider named in its response
 	SystemPrompt  string `json:"system_prompt,omitempty"`  // a keyed hash of the system prompt, as the application sent it

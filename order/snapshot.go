@@ -196,4 +196,5 @@ type SnapshotPrompt struct {
 	// Users has the pseudonyms of the end users who first sent it. Only a gateway that records
 	// transcripts sets it.
 	Users *[]string `json:"users,omitzero"`
+	Org   string    `json:"org,omitempty"` // of Users
 }

@@ -29,6 +29,8 @@ type Problem struct {
 	Near   string      `json:"near,omitempty"`   // the allowed value that was probably meant
 	Action *api.Action `json:"action,omitempty"` // Hint as data, if it is one command
 
+	Warnings []api.Warning `json:"warnings,omitempty"` // the findings that need consent
+
 	Protocol int `json:"-"` // from api.ProtocolHeader; 0 if the server states none
 }
 

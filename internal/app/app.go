@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -107,6 +108,8 @@ type App struct {
 	sim              *sim.Sim
 
 	pseudonyms *record.Pseudonyms // of the installation: made by the control plane, or received by joining; nil: neither
+
+	hasRevokedTrial bool // see revokeTrial
 }
 
 type stop struct {
@@ -149,7 +152,7 @@ func (a *App) Start(ctx context.Context) error {
 }
 
 func (a *App) start(ctx context.Context) error {
-	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
+	if err := createDataFolder(a.cfg.Data); err != nil {
 		return fmt.Errorf("cannot create the data folder: %w", err)
 	}
 	if a.parts&Sim != 0 {
@@ -180,6 +183,25 @@ func (a *App) start(ctx context.Context) error {
 	if a.parts&Gateway != 0 && a.gateway == nil { // It may have started while the state was being rebuilt.
 		return inTime(ctx, a.startGateway)
 	}
+	return nil
+}
+
+// createDataFolder creates the data folder unless it exists, and keeps its private keys out of Git. A folder with other
+// programs' files gets no .gitignore, because that would hide them too.
+func createDataFolder(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.Name() == ".gitignore" || config.PlacementOf(entry.Name()) == 0 {
+			return nil
+		}
+	}
+	_ = os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600) // A full disk must not keep a gateway from starting.
 	return nil
 }
 

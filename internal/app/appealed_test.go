@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
@@ -61,7 +62,7 @@ func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
 func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		admin := in.a.OperatorToken
 		in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)
 		in.printed("block", "user=ann,Ann,bob,cem,dan,eve,"+in.pseudonymOf("ann"), "--incident", "i-1", "--for", "2h", "--reason", "a campaign")
@@ -300,7 +301,7 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	})
 }
 
-func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
+func TestAListOfSeveralOrgsHasPairs(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
@@ -316,7 +317,8 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 		call(globex.Secret)
 		like := call(in.d.CallerKey)
 		in.recorded("model=sim-small", 2)
-		in.says(in.printed("requests", "related", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 organizations", "--org")
+		in.says(in.printed("requests", "related", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 users")
+		in.says(in.printed("callers", "lists", "has", "found", correction.JoinPair("globex", in.pseudonymOf("dora"))), "is on")
 	})
 }
 

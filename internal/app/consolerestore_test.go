@@ -25,7 +25,7 @@ func (in *installation) filterAndBlockForIncident() {
 func TestRestoreForm_StartsOnlyWhatWasPreviewed(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		for _, key := range []string{in.key(`{"org":"globex"}`), in.d.CallerKey, in.d.CallerKey} {
 			in.expect("before the incident", 200, key, "sim-large")
 		}

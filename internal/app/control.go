@@ -98,6 +98,9 @@ func (a *App) startControl(ctx context.Context) error {
 	if err := a.makePseudonyms(); err != nil {
 		return err
 	}
+	if err := a.storePseudonyms(a.store); err != nil {
+		return err
+	}
 	if a.pseudonyms != nil {
 		c.UsePseudonyms(a.pseudonyms)
 	}
@@ -105,6 +108,9 @@ func (a *App) startControl(ctx context.Context) error {
 	opened()
 	if a.server != nil {
 		a.server.SetStandby(false) // after takeStops
+	}
+	if err := a.revokeTrial(); err != nil {
+		return err
 	}
 	if err := a.operator(); err != nil {
 		return err

@@ -75,7 +75,7 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 		t.Run(tc.action, func(t *testing.T) {
 			t.Parallel()
 			bubble.Run(t, func(t *testing.T) {
-				in := install(t)
+				in := install(t, keepNames)
 				v := in.colleague("desk-1", "responder").opens("/corrections/new?model=sim-large")
 				v.presses("Preview", splitFormFields("for=4h&do="+tc.action+"&"+tc.fields)...).reads("for 4 hours.")
 				label, command := v.findApplyLabel(), v.said[len(v.said)-1].line

@@ -41,7 +41,7 @@ func TestCorrectionPage_Extend(t *testing.T) {
 
 func TestCorrectionPage_ExceptAndLift(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		in.key(`{"org":"initech"}`)
 		in.printed("block", "org=initech", "user=ann", "user=bob", "--reason", "scraping")
 		in.colleague("cem", "responder").opens("/corrections/c-1/except").reads("Only a commander")

@@ -3,6 +3,8 @@ package app
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
@@ -225,10 +227,31 @@ Press Ctrl-C to shut down Andon.
 	}
 }
 
-// printTrial warns if `andon dev` has used the data folder, since its secrets stay valid.
-func printTrial(cfg *config.Config, out io.Writer) {
-	if _, err := os.Stat(cfg.Layout().Dev()); err == nil {
-		fmt.Fprintf(out, "warning: This data folder was used by andon dev, and the API key and operator token that it printed are still valid. "+
-			"Use another data folder, or revoke the key (see andon keys) and delete %s and %s. Andon then replaces the token at the next start.\n", cfg.Layout().Dev(), cfg.Layout().OperatorToken())
+// revokeTrial ends the API key and the operator's token that `andon dev` has printed, if it has used the data folder.
+// They may be in a terminal's history or a screenshot, and would now reach real providers.
+func (a *App) revokeTrial() error {
+	name := a.cfg.Layout().Dev()
+	var trial DevFile
+	err := durable.ReadJSON(name, &trial)
+	if a.dev || errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
+	if err != nil {
+		return fmt.Errorf("cannot read %s, so the secrets of an earlier trial cannot be revoked. Use another data folder: %w", name, err)
+	}
+	sum := sha256.Sum256([]byte(trial.CallerKey))
+	if err := a.control.RevokeKey(hex.EncodeToString(sum[:]), "andon dev has printed this API key"); err != nil {
+		return err
+	}
+	if a.control.TokenValid(trial.OperatorToken) {
+		token, err := a.control.ReplaceToken(firstOperator)
+		if err != nil {
+			return err
+		}
+		if err := writePrivate(a.cfg.Layout().OperatorToken(), []byte(token+"\n")); err != nil {
+			return err
+		}
+	}
+	a.hasRevokedTrial = true
+	return os.Remove(name)
 }

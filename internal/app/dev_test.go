@@ -1,6 +1,7 @@
 package app
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,22 +38,46 @@ func TestDev_TheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 	second.Close()
 }
 
-func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
+func TestServe_RevokesTheSecretsOfATrial(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		a := install(t).a
-		file := a.cfg.Layout().Dev()
-		_ = os.Remove(file)
-		for _, trial := range []bool{false, true} {
-			var out strings.Builder
-			if a.printControl(&out); strings.Contains(out.String(), file) != trial {
-				t.Errorf("after a trial: %v: %s", trial, &out)
-			}
-			if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
+		trial := install(t)
+		if err := trial.a.writeDev(&trial.d); err != nil {
+			t.Fatal(err)
+		}
+		trial.expect("during the trial", http.StatusOK, trial.d.CallerKey, "sim-large")
+		if err := trial.a.Stop(bounded(t)); err != nil {
+			t.Fatal(err)
+		}
+
+		served := install(t, func(cfg *config.Config) { *cfg = *trial.a.cfg })
+		served.expect("after the trial", http.StatusUnauthorized, trial.d.CallerKey, "sim-large")
+		newToken, err := os.ReadFile(served.a.cfg.Layout().OperatorToken())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if served.a.control.TokenValid(trial.d.OperatorToken) || !served.a.control.TokenValid(strings.TrimSpace(string(newToken))) {
+			t.Error("only the token in the new operator.token must be valid")
+		}
+	})
+}
+
+func TestCreateDataFolder_HidesOnlyItsOwnFilesFromGit(t *testing.T) {
+	t.Parallel()
+	for existing, want := range map[string]string{"": "*\n", "dev.json": "*\n", "notes.txt": ""} {
+		dir := t.TempDir()
+		if existing != "" {
+			if err := os.WriteFile(filepath.Join(dir, existing), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
-	})
+		if err := createDataFolder(dir); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := os.ReadFile(filepath.Join(dir, ".gitignore")); string(got) != want {
+			t.Errorf("beside %q, the .gitignore has %q, want %q", existing, got, want)
+		}
+	}
 }
 
 func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
@@ -80,18 +105,6 @@ func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestTheWarningAboutATrialNamesEachFileWithItsSecrets(t *testing.T) {
-	t.Parallel()
-	cfg := local(t)
-	if err := os.WriteFile(cfg.Layout().Dev(), []byte("{}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	if printTrial(cfg, &out); !strings.Contains(out.String(), cfg.Layout().Dev()) || !strings.Contains(out.String(), cfg.Layout().OperatorToken()) {
-		t.Error(out.String())
-	}
 }
 
 func TestDevServesAgentHooksOnlyIfAsked(t *testing.T) {

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -39,6 +38,11 @@ func (a *App) startGateway(ctx context.Context) error {
 	}
 	gc.Bus, gc.Cluster = b, a.controlPlanes
 	a.onStop("gateway's bus", func(context.Context) error { b.Close(); return nil })
+	if gc.Pseudonyms == nil {
+		if gc.Pseudonyms, err = a.findGatewayPseudonyms(ctx, gc, b); err != nil {
+			return err
+		}
+	}
 	if a.joined != nil {
 		gc.ControlPlanes = a.newControlPlanes(b)
 	}
@@ -126,20 +130,6 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	}
 	gc.Upstreams, gc.Authorities, err = a.providers(a.cfg)
 	return gc, err
-}
-
-// makePseudonyms makes the installation's pseudonyms, which are those of a gateway beside the
-// control plane. Without a shared secret there are none, and each gateway has its own.
-func (a *App) makePseudonyms() error {
-	trust, err := a.trust()
-	secret := cmp.Or(a.cfg.Gateway.PseudonymKey, a.cfg.Control.Token)
-	if err == nil && secret == "" && a.ca != nil {
-		secret, err = a.ca.Derive("pseudonyms")
-	}
-	if err == nil && secret != "" {
-		a.pseudonyms = gateway.Pseudonyms([]byte(secret), trust)
-	}
-	return err
 }
 
 // providers returns the upstreams of a configuration, with the address of the simulated provider,

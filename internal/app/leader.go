@@ -136,6 +136,9 @@ func (n *node) configureTerm(ctx context.Context, l *leadership, interim bool) (
 		return cc, err
 	}
 	cc.Log, cc.LedgerKey, cc.Rekeyed, cc.State = record, vkey, rekeyed, n.state
+	if err := n.app.storePseudonyms(l.store); err != nil {
+		return cc, err
+	}
 	cc.Bus, cc.Store, cc.OpenSigner, cc.Pseudonyms = l.bus, l.store, l.openSigner, n.app.pseudonyms
 	cc.Models, cc.UpstreamNames = l.models(), l.upstreamNames()
 	cc.Alerts = l.cfg.Control.Endpoints()

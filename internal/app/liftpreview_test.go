@@ -41,7 +41,7 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		in.loadUsers("campaign", "u-1", "other")
 		in.printed("block", "--list", "campaign", "--reason", "r")
 		in.printed("block", "user=u-1,u-2,u-3", "--reason", "r")

@@ -36,7 +36,7 @@ func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
 func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		in.loadUsers("banned", "alice", "bob", "carol")
 		in.key(`{"org":"globex"}`)
 		in.loadUsers("fraud", "alice", "dave")

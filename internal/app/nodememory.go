@@ -24,7 +24,7 @@ import (
 const lossAlarm = "the database has lost audit log entries, so Andon treats it as a restored backup"
 
 // authorityFiles are the names of the certificate authority in the store.
-var authorityFiles = []string{"ca", "ca.next", "ca.seed", "ca.crt"}
+var authorityFiles = []string{"ca", "ca.next", "ca.seed", "ca.crt", pseudonymKeyFile}
 
 // remembered is what a node knows about its database without asking it.
 type remembered struct {

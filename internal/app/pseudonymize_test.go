@@ -55,6 +55,9 @@ func (in *installation) expectNoTypedID(t *testing.T, data string) {
 	}
 }
 
+// keepNames is for tests that read users' names in stored corrections.
+func keepNames(c *config.Config) { c.Control.PseudonymizeUsers = false }
+
 func TestPseudonymizeUsers_CorrectionsWorkWithoutIDs(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {

@@ -255,7 +255,7 @@ func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
 func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		const note, user = "end users in clear text", "jane.doe@acme.example"
 		in.printed("incidents", "create", "misuse", "--severity", "SEV-4")
 		// The advice of the help: a pseudonym, a list and a personal note keep the id out.

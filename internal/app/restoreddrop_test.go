@@ -117,7 +117,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 		code, text := f.andon("status", "--all")
 		for _, want := range []string{
 			stop + " is active again because a backup was restored", "andon backups drop " + stop,
-			"andon corrections acknowledgements create " + use + " --org acme", "andon corrections links delete " + block + " device=d-1", "andon corrections except " + block + " user=user-8 --from-scope",
+			"andon corrections acknowledgements create " + use + " --org acme", "andon corrections links delete " + block + " device=d-1", "andon corrections except " + block + " 'user=~",
 		} {
 			if code != 0 || !strings.Contains(text, want) {
 				t.Errorf("status does not say %q: %d %s", want, code, text)

@@ -156,7 +156,9 @@ func (a *App) printControl(out io.Writer) {
 	if a.cfg.Control.TLS.Mode == "auto" {
 		printRow(out, "CA certificate", "in "+a.cfg.Layout().CA()+".crt (for --ca)")
 	}
-	printTrial(a.cfg, out)
+	if a.hasRevokedTrial {
+		fmt.Fprint(out, "The API key and the operator token of andon dev no longer work. To create an API key, run: andon keys create --org ORG\n")
+	}
 }
 
 func (a *App) printGateway(out io.Writer) {

@@ -10,7 +10,7 @@ import (
 func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		const nobody = "user dave exempts nobody"
 		in.says(in.printed("block", "org=acme", "--except", "user=dave", "--reason", "r", "-o", "json"), nobody)
 		in.key(`{"org":"globex","user":"dave"}`) // the block does not reach it
@@ -51,7 +51,7 @@ func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
 func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
+		in := install(t, keepNames)
 		const explain = "andon explain user=u-11"
 		pseudonym := in.pseudonymOf("u-11")
 		in.loadUsers("alike", pseudonym)

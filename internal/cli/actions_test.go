@@ -63,8 +63,12 @@ func evaluateAction(call *ast.CallExpr, evaluate func(ast.Expr) string) *words.A
 		return nil
 	}
 	var args []reflect.Value
-	for _, arg := range call.Args {
-		args = append(args, reflect.ValueOf(evaluate(arg)))
+	for i, arg := range call.Args {
+		value := reflect.ValueOf(evaluate(arg))
+		if !method.Type().IsVariadic() && method.Type().In(i).Kind() == reflect.Map { // It has users by organization.
+			value = reflect.ValueOf(map[string][]string{"acme": {"u-1"}, "globex": {"u-2"}})
+		}
+		args = append(args, value)
 	}
 	return method.Call(args)[0].Interface().(*words.Action)
 }

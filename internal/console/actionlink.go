@@ -44,10 +44,11 @@ func buildActionQuery(a *api.Action) url.Values {
 
 // fillCorrectionForm returns the values of the form that does exactly what an action does, or nil if there is none.
 func fillCorrectionForm(a *api.Action) url.Values {
-	n, ok := commandline.ReadAction(a)
+	all, ok := commandline.ReadActions(a)
 	if !ok {
 		return nil
 	}
+	n := all[0]
 	do := correctionVerbs[a.Verb]
 	form := url.Values{"do": {do}}
 	for dimension := range correction.AllDims.Each() {
@@ -59,6 +60,9 @@ func fillCorrectionForm(a *api.Action) url.Values {
 		if value != "" {
 			form.Set(name, value)
 		}
+	}
+	if further := a.List(words.OrgUsersFlag); len(further) > 0 {
+		form[orgUsersField] = further
 	}
 	if n.For > 0 {
 		form.Set("for", n.For.String())

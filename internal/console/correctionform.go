@@ -54,6 +54,10 @@ func (f *correctionForm) buildRequest() (n api.NewCorrection, ok bool) {
 	if f.read("shadow") != "" {
 		n.Mode = correction.Shadow
 	}
+	if f.read("accept_namesakes") != "" {
+		n.Accept = []string{"shared_user", "shared_session"}
+	}
+	f.listFurtherBlocks(n) // It rejects an invalid value.
 	return n, f.Wrong == "" && f.Missing == ""
 }
 
@@ -342,7 +346,7 @@ func (f *correctionForm) Unapplied() (labels []string) {
 func (f *correctionForm) digestRequest(n api.NewCorrection) (string, error) {
 	n.Reason, n.PublicReason, n.Ticket = "", "", ""
 	data, err := json.Marshal(n, json.Deterministic(true))
-	sum := sha256.Sum256(append(data, strings.Join(f.Unapplied(), ",")...))
+	sum := sha256.Sum256(append(data, strings.Join(slices.Concat(f.Unapplied(), f.Values[orgUsersField]), ",")...))
 	return hex.EncodeToString(sum[:]), err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -134,10 +135,22 @@ func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
 	case d.lacksConsent():
 		return made, problem("invalid_field", "This correction has a wide effect. To apply it anyway, select the checkbox above the button.")
 	}
-	request := ops.Send(ops.CreateCorrection, n).
-		With("wait", waitForGateways).
-		WithHeader(client.Once(d.Get("once") + digest))
-	return send(v, request)
+	for i, one := range append([]api.NewCorrection{n}, d.listFurtherBlocks(n)...) {
+		request := ops.Send(ops.CreateCorrection, one).
+			With("wait", waitForGateways).
+			WithHeader(client.Once(d.Get("once") + digest + strings.Repeat("+", i)))
+		next, err := send(v, request)
+		if p := correctable(err); p != nil && i > 0 {
+			return made, fmt.Errorf("correction %s was applied, but the users of %s were not blocked: %s", made.ID, one.Scope.Orgs[0], explained(p))
+		}
+		if err != nil {
+			return made, err
+		}
+		if i == 0 {
+			made = next
+		}
+	}
+	return made, nil
 }
 
 // noteOnCase records the correction on the case, which marks it as triaged. The correction is active even if this fails.
@@ -190,7 +203,7 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 	if !ok {
 		return nil
 	}
-	s := &correctionSummary{NewCorrection: n, now: v.Now()}
+	s := &correctionSummary{NewCorrection: n, Further: d.listFurtherBlocks(n), now: v.Now()}
 	if s.Lists, s.Lacking, err = readLists(v, n.Scope.Lists); err != nil {
 		return err
 	}
@@ -208,7 +221,11 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 	switch trial := s.Preview.Command; {
 	case trial != nil && trial.Problem != nil:
 		s.Refusal, s.NeedsConsent = sentence(trial.Problem.Detail), trial.Problem.Code == "older_gateways"
-		if d.Ask == nil && !s.NeedsConsent {
+		s.HasNamesakes = trial.Problem.Code == "needs_consent"
+		if s.HasNamesakes {
+			s.Refusal = "Several organizations have these users or sessions. Name the organization, or select the checkbox to cover all of them."
+		}
+		if d.Ask == nil && !s.NeedsConsent && !s.HasNamesakes {
 			d.Ask = whoMay(v, lackedRoles(trial.Problem))
 		}
 	case len(s.Lacking) > 0 || len(s.Lists) > 0 && d.Get("do") == "block" && !s.Preview.Known(s.Preview.Requests):

@@ -45,6 +45,7 @@ func parseCorrectionLink(q url.Values) correctionForm {
 	q.Set("text", strings.Join(q["text"], "\n"))
 	q.Del("once")
 	q.Del("accept_older")
+	q.Del("accept_namesakes")
 	f := correctionForm{Values: q}
 	for name, values := range q {
 		if correctionFieldsByName[name].Several {
@@ -72,6 +73,7 @@ func (f *correctionForm) Link() string {
 		}
 		q[name] = values
 	}
+	q[orgUsersField] = f.Values[orgUsersField]
 	if q.Has("do") {
 		q.Set("edit", "1")
 	}

@@ -2,14 +2,15 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"andon/api"
 	"andon/api/client"
-	named "andon/internal/lib/list"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -63,28 +64,87 @@ func (v *visit) showListAnswers(result settingsResult, answers []api.ListHas) er
 	return v.show("settings-lists", "settings", "Lists", d)
 }
 
+// maxListForm limits the form that creates a list, with its file. The CLI loads larger files.
+const maxListForm = 32 << 20
+
+// createCallerList uploads a file or pasted cells, which the control plane reads as it does for the CLI.
 func (v *visit) createCallerList() error {
-	name := v.trimmedField("name")
-	lines := v.splitField("entries", "\n")
-	if i := named.FindIDWithText(v.trimmedField("dimension"), lines); i >= 0 {
-		return v.rejectSettingsForm("create", problem("invalid_field", strconv.Quote(api.Short(lines[i]))+" looks like an ID with other text, and would match no caller. "+
-			"Remove the other text. If the name really contains a space, create the list without it, and then add it."), v.showCallerLists)
+	upload, err := v.readListUpload()
+	if err != nil {
+		return v.rejectSettingsForm("create", err, v.showCallerLists)
 	}
+	name := v.trimmedField("name")
 	list, err := fetch(v, ops.Call(ops.GetList, name))
 	if err == nil { // PUT would replace its entries
 		err = problem("invalid_field", "A list with this name already exists. Choose another name, or add the entries to that list.")
 	} else if hasStatus(err, http.StatusNotFound) {
-		entries := strings.NewReader(strings.Join(lines, "\n") + "\n")
-		request := ops.Upload(ops.PutList, client.Upload{Body: entries, Size: entries.Size()}, name).
+		format := "auto"
+		if v.trimmedField("lines") != "" {
+			format = "lines"
+		}
+		request := ops.Upload(ops.PutList, upload, name).
 			With("dimension", v.trimmedField("dimension")).
 			With("reason", v.trimmedField("reason")).
-			With("format", "lines")
+			With("column", v.trimmedField("column")).
+			With("format", format)
 		list, err = send(v, request)
+	}
+	if p := correctable(err); p != nil {
+		p.Detail = nameListFields(p.Detail)
+		p.Hint = nameListFields(p.Hint)
 	}
 	if err != nil {
 		return v.rejectSettingsForm("create", err, v.showCallerLists)
 	}
-	return v.showCallerLists(settingsResult{Done: "List " + list.Name + " was created.", Warnings: list.Warnings})
+	for i := range list.Warnings {
+		list.Warnings[i].Detail = nameListFields(list.Warnings[i].Detail)
+	}
+	return v.showCallerLists(settingsResult{Done: describeNewList(&list), Warnings: list.Warnings})
+}
+
+// readListUpload returns the form's file, or else its pasted text.
+func (v *visit) readListUpload() (client.Upload, error) {
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxListForm)
+	file, head, err := v.r.FormFile("file")
+	pasted := v.r.PostFormValue("entries")
+	hasText := strings.TrimSpace(pasted) != ""
+	hasFile := err == nil && head.Size > 0
+	_, isTooLarge := errors.AsType[*http.MaxBytesError](err)
+	switch {
+	case isTooLarge:
+		return client.Upload{}, problem("invalid_field", "The console takes files of up to 32 MiB. Load a larger list with: andon callers lists load")
+	case hasFile && hasText:
+		return client.Upload{}, problem("invalid_field", "The form has both a file and pasted entries. Use only one of them.")
+	case hasFile:
+		return client.Upload{Body: file, Size: head.Size}, nil
+	case !hasText:
+		return client.Upload{}, problem("invalid_field", "The list has no entries. Choose a file, or paste the entries.")
+	}
+	return client.Upload{Body: strings.NewReader(pasted), Size: int64(len(pasted))}, nil
+}
+
+var (
+	apiParameterNote = regexp.MustCompile(` \(API: [^)]*\)`)
+	listFlagNames    = strings.NewReplacer("add --column", "set the field Column to", "use --column", "set the field Column to", "--column", "the field Column",
+		"add --lines", "select “One entry per line”", "--lines", "“One entry per line”")
+)
+
+// nameListFields makes a message about a list's text name the form's fields instead of the CLI's flags.
+func nameListFields(message string) string {
+	return listFlagNames.Replace(apiParameterNote.ReplaceAllString(message, ""))
+}
+
+// describeNewList says what was read, so that the operator notices a wrong column.
+func describeNewList(list *api.List) string {
+	text := "List " + list.Name + " was created with " + words.Plural(list.Entries, "entry")
+	load := list.Load
+	if load == nil {
+		return text + "."
+	}
+	if load.Column != "" {
+		text += " from the column " + strconv.Quote(api.Short(load.Column))
+	}
+	return text + ", beginning with " + strconv.Quote(api.Short(load.First)) + "."
 }
 
 func (v *visit) editCallerList() error {

@@ -98,6 +98,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.changes = changes.New(k, c.fleet, c.registry, c.signals, c.traffic)
 	c.related = related.New(k, c.fleet, c.registry, c.traffic, c.namedlist, c.signals)
 	c.related.RequestStore = c.requestStore
+	c.correct.FindSharedUsers = c.related.FindNamesakes
+	c.correct.FindSharedSessions = c.sessions.FindNamesakes
 	c.correct.FindPrompt = c.related.FindPrompt
 	c.actuators = actuators.New(k, c.correct, c.fleet, c.registry)
 	c.readiness = readiness.New(k, c.fleet, c.registry, c.trust)

@@ -82,7 +82,7 @@ func TestAKeyOfAnotherOrgIsWarnedOfAndProposedAlone(t *testing.T) {
 func TestTheNextStepCoversEachSignal(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		for second, want := range map[string]string{`{"users":["eve"]}`: "block user=bob user=eve --incident", `{"keys":["k-4"]}`: "user=bob org=acme): andon block key=k-4"} {
+		for second, want := range map[string]string{`{"users":["eve"]}`: "restrict user=eve): andon block user=bob org=acme", `{"keys":["k-4"]}`: "user=bob org=acme): andon block key=k-4"} {
 			w := newWorld(t, nil)
 			var cases []string
 			for _, subject := range []string{`{"users":["bob"],"orgs":["acme"]}`, second} {

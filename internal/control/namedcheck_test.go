@@ -58,7 +58,6 @@ func TestListMistakesAreNamed(t *testing.T) {
 		}
 		const users = "?dimension=users&reason=r&format=auto"
 		has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `(3 in total), such as ="00417"`)
-		has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
 		has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3" on line 3`)
 		has(w.load(201, "comma"+users, "user,n\n\"Smith, Anna\",1\n").Warnings, "spreadsheet_row", "If that is wrong")
 		for name, text := range map[string]string{"only": "user_id\n", "mail": "Email\r\n"} {
@@ -72,9 +71,7 @@ func TestListMistakesAreNamed(t *testing.T) {
 		if v := w.load(201, "total"+users, "org,user\nacme,u-1\nacme,u-2\nTotal,2\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "line 4") {
 			t.Errorf("totals: %+v", v.Warnings)
 		}
-		if v := w.load(201, "one"+users, "id,user,org\n7,u-1,acme\n9,u-2,acme\n3,u-3,\n"); len(v.Warnings) > 0 {
-			t.Errorf("one org: %+v", v.Warnings)
-		}
+		has(w.load(201, "one"+users, "id,user,org\n7,u-1,acme\n9,u-2,acme\n3,u-3,\n").Warnings, "other_orgs", "line 4")
 
 		w.load(201, "banned"+users, "alice\n")
 		cor := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"r"}`)

@@ -4,10 +4,13 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/json/jsontext"
+	"fmt"
 	"net/http"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/peers"
 	"andon/internal/control/monitoring/reports"
@@ -75,6 +78,21 @@ func (c *Control) Readmit(name string) (id, token string, err error) {
 // See callers.Service.
 func (c *Control) EnsureKey(spec order.Key) (key order.Key, text string, created bool, err error) {
 	return c.callers.EnsureKey(spec)
+}
+
+// RevokeKey revokes the API key with a hash, if there is a valid one.
+func (c *Control) RevokeKey(hash, reason string) error {
+	_, err := c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		key := s.KeyHashes[hash]
+		if key == nil {
+			return nil, nil
+		}
+		return callers.DraftRevocation(s, nil, key.ID, reason, "")
+	})
+	if err != nil {
+		return fmt.Errorf("cannot revoke an API key: %w", err)
+	}
+	return nil
 }
 
 // Admits returns the gateway that a client certificate belongs to, or an error.

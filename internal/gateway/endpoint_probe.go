@@ -69,7 +69,7 @@ func (p *probes) now() time.Time {
 func (p *probes) newSandbox() *Gateway {
 	g := p.g
 	p.made++
-	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, guard: g.guard,
+	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, sealer: g.sealer, guard: g.guard,
 		cfg:  Config{Gateway: settings.Gateway{Name: g.cfg.Name, Surface: g.cfg.Surface, MaxBody: g.cfg.MaxBody, SystemPrompts: sysprompt.Off}},
 		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: job.InMemory()}
 	s.cfg.Identity.Mode = "open"

@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/sieve"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
@@ -81,6 +82,8 @@ type exchange struct {
 	released  releasedBody // see releaseBody
 
 	dialog atomic.Pointer[detect.Dialog] // its conversation, for a guard model; see findDialog
+
+	ids *sealedid.Translator // nil: neither the request nor its response has a sealed ID
 
 	// The decision of the current round.
 	verdict      correction.Verdict

@@ -22,10 +22,11 @@ func overloaded() *wire.Problem {
 
 // openClaim returns an empty claim on the budget. A caller who is nil or has no name is known by its address.
 func (g *Gateway) openClaim(r *http.Request, caller *identity.Caller) budget.Claim {
-	if caller != nil {
-		if name := cmp.Or(caller.Key, caller.Org, caller.User); name != "" {
-			return g.budget.Open(name)
-		}
+	if caller != nil && cmp.Or(caller.Org, caller.Key) != "" { // Several organizations can share a token's client.
+		return g.budget.Open(caller.Org + "\x00" + caller.Key)
+	}
+	if caller != nil && caller.User != "" {
+		return g.budget.Open(caller.User)
 	}
 	address := g.proxies.FindCallerAddress(r).As16()
 	return g.budget.Open(string(address[:]))

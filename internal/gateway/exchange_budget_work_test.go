@@ -2,11 +2,14 @@ package gateway
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/identity"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -49,6 +52,31 @@ func TestFlood_LeavesRoomForAnotherCallersLargeRequest(t *testing.T) {
 		}
 		for range requests {
 			<-answers
+		}
+	})
+}
+
+func TestFlood_LeavesRoomForAnotherOrganizationWithTheSameClient(t *testing.T) {
+	runWithFloodRig(t, time.Minute, func(t *testing.T, f *floodRig) {
+		openClaim := func(org string) budget.Claim {
+			return f.g.openClaim(nil, &identity.Caller{Org: org, Key: "corp:portal"})
+		}
+		size := int(f.g.budget.Stats().Limit / 8)
+		for {
+			claim := openClaim("acme")
+			defer claim.Release()
+			if !claim.TryGrow(size) {
+				break
+			}
+		}
+		// Two callers can share an account by chance, so one of several has to get room.
+		hasRoom := slices.ContainsFunc([]string{"globex", "globex-2", "initech", "initech-2"}, func(org string) bool {
+			claim := openClaim(org)
+			defer claim.Release()
+			return claim.TryGrow(size)
+		})
+		if !hasRoom {
+			t.Error("one organization has taken the room of the others")
 		}
 	})
 }

@@ -33,7 +33,7 @@ func (ss *signalStage) describeSession(c *call) observe.Session {
 		Conversation: x.sessions.conversationHash(c),
 		Begins:       x.isFirstTurn(),
 	}
-	isUnknownResponse := x.sessions.own == "" && strings.TrimPrefix(session.Continues, "response:") == session.Top
+	isUnknownResponse := x.sessions.own == "" && x.ids.FindSent(strings.TrimPrefix(session.Continues, "response:")) == session.Top
 	if !isUnknownResponse && !correction.IsDerivedSession(session.Top) {
 		session.ID = session.Top
 	}

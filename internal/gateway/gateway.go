@@ -46,6 +46,7 @@ import (
 	"andon/internal/gateway/pause"
 	"andon/internal/gateway/review"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/served"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/snapshot"
@@ -91,6 +92,8 @@ type Gateway struct {
 	geo              *geo.DB // nil: no database
 	countryHeader    string  // canonical; empty: no such header is trusted
 	pseudo           *record.Pseudonyms
+	stores           stores
+	sealer           *sealedid.Sealer
 	linked           *linked.Reporter // nil without a control plane
 	acknowledgements acknowledge.Service
 

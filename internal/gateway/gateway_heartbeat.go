@@ -25,6 +25,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	b.Notice = g.notice()
 	b.UpstreamsDown = b.Notice != "" && b.Notice == k.DescribeUnreachable(time.Now())
 	b.HasBadKeyFile = k.DescribeKeyFiles() != ""
+	b.DeletesHeld = g.stores.holds.DescribeTrouble() != ""
 	b.Issuers = g.issuers.Describe()
 	_, b.LacksIssuerKeys = g.issuers.DescribeTrouble(time.Now())
 	b.Overload = g.reportOverload()
@@ -82,7 +83,8 @@ func (g *Gateway) notice() string {
 	k, now := g.catalog(), time.Now()
 	logTrouble := logstream.Find(g.log).DescribeTrouble("the gateway's log")
 	issuerTrouble, _ := g.issuers.DescribeTrouble(now)
-	return words.Join(". ", g.describeOwnProblem(), issuerTrouble, k.DescribeKeyFiles(), k.DescribeUnreachable(now), k.DescribeRejections(now), g.transcripts.DescribeTrouble(), logTrouble)
+	return words.Join(". ", g.describeOwnProblem(), issuerTrouble, k.DescribeKeyFiles(), k.DescribeUnreachable(now), k.DescribeRejections(now),
+		g.transcripts.DescribeTrouble(), g.stores.holds.DescribeTrouble(), logTrouble)
 }
 
 // describeOwnProblem returns the most important problem with the gateway or its configuration.

@@ -156,7 +156,7 @@ func TestObserve_PassesOnWhatItDoesNotKnow(t *testing.T) {
 			for _, r := range requests {
 				a := send(t, g, r.path, r.body, "Content-Type", r.kind)
 				if passes := setup.passthrough != "" && (!r.needsAccount || setup.account == "pass"); !passes && a.status != r.refused ||
-					passes && (a.body != r.body || a.header.Get("Echo") != r.path+" Bearer provider-key") {
+					passes && (a.body != r.body || a.header.Get("Echo") != r.path+" Bearer [redacted]") {
 					t.Errorf("%+v, %+v: got %d %s %s", setup, r, a.status, a.header.Get("Echo"), a.body)
 				}
 				if a := send(t, g, r.path, r.body, "Authorization", ""); a.status != http.StatusUnauthorized {

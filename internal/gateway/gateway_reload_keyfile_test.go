@@ -75,7 +75,7 @@ func (r *keyRig) expectServed() {
 	batch := new(job.Job)
 	batch.Upstream = "sim"
 	batch.Wire = "openai"
-	status, _, err := jobwatch.Ask(r.t.Context(), r.gateway.catalog(), batch, http.MethodPost, "/v1/batches/b1/cancel")
+	status, _, err := jobwatch.Ask(r.t.Context(), r.gateway.catalog(), batch, http.MethodPost, "/v1/batches/b1/cancel", nil)
 	if status != http.StatusOK {
 		r.t.Errorf("the cancellation of a job: %d, %v", status, err)
 	}
@@ -165,7 +165,7 @@ func TestKeyFile_RejectedKeyFallsBackToTheAcceptedOne(t *testing.T) {
 		batch := &job.Job{}
 		batch.Upstream = "sim"
 		batch.Wire = "openai"
-		if status, _, err := jobwatch.Ask(t.Context(), r.gateway.catalog(), batch, http.MethodPost, "/v1/batches/b1/cancel"); status != http.StatusOK {
+		if status, _, err := jobwatch.Ask(t.Context(), r.gateway.catalog(), batch, http.MethodPost, "/v1/batches/b1/cancel", nil); status != http.StatusOK {
 			t.Errorf("a cancellation that tries the rejected key: %d, %v", status, err)
 		}
 		r.expectRejections("during the cancellation", 1)

@@ -7,13 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cespare/xxhash/v2"
 
 	"andon/correction"
 	"andon/internal/domain/conduct"
-	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/acknowledge"
@@ -33,10 +31,10 @@ import (
 	"andon/internal/gateway/review"
 	"andon/internal/gateway/reviewcount"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/spool"
 	"andon/internal/gateway/sysprompt"
-	"andon/internal/gateway/trait"
 	"andon/internal/gateway/transcript/search"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/store"
@@ -57,8 +55,10 @@ func (g *Gateway) openServices() error {
 		return err
 	}
 	g.offer.Store(offer)
-	g.startRecord()
-	if err := g.openTranscripts(); err != nil {
+	g.pseudo = g.newPseudonyms()
+	g.sealer = sealedid.New(g.pseudo.Key())
+	g.promptChanges = sysprompt.NewDetector(g.cfg.SystemPrompts, g.pseudo.Key())
+	if err := g.openStores(); err != nil {
 		return err
 	}
 	g.blocked = g.newBlockedPrompts()
@@ -131,18 +131,6 @@ func (g *Gateway) openAgent() error {
 	g.lease = &agent.Lease
 	g.stages = agent.Stages
 	return nil
-}
-
-// startRecord sets up the pseudonyms and the recording of calls.
-func (g *Gateway) startRecord() {
-	g.pseudo = g.newPseudonyms()
-	g.promptChanges = sysprompt.NewDetector(g.cfg.SystemPrompts, g.pseudo.Key())
-	if g.cfg.Record.Requests > 0 {
-		g.declineSampler = declined.NewSampler()
-		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff, ClassifyPrompts: g.promptChanges.Classify}, g.pseudo)
-		g.traits = g.newTraits()
-	}
 }
 
 // newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
@@ -221,17 +209,6 @@ func (g *Gateway) openCounters() {
 	g.sessions.nameSeed = g.counters.SessionSeed()
 }
 
-// newTraits returns the store of what callers have in common.
-func (g *Gateway) newTraits() *trait.Store {
-	r := g.cfg.Record
-	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Erase: g.eraseUsers, Reaching: g.callerCorrections}
-	if !r.NoFingerprints {
-		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
-	}
-	return trait.New(cfg)
-}
-
 // callerCorrections returns the active corrections on callers that apply to a request.
 func (g *Gateway) callerCorrections(q *correction.Request) []string {
 	rl := g.current.Load()
@@ -240,13 +217,6 @@ func (g *Gateway) callerCorrections(q *correction.Request) []string {
 	}
 	now, _ := g.clock.Span()
 	return g.catalog().ListCallerCorrections(rl.Policy, q, now)
-}
-
-// followTraitTerms asks the control plane how traits are to be kept, until ctx ends.
-func (g *Gateway) followTraitTerms(ctx context.Context) {
-	g.traits.Follow(ctx, g.cfg.Name, func(ctx context.Context, data []byte) ([]byte, error) {
-		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
-	})
 }
 
 // newBlockedPrompts returns the store of the fingerprints that filters match.

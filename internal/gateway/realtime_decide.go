@@ -59,7 +59,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 	if !e.Audio {
 		s.x.noteClientMessage(out)
 	}
-	c.asked.Prompts.Note(s.x.rt.API, data, e.System, c.req.Users...)
+	c.asked.Prompts.Note(s.x.rt.API, data, e.System, c.req.Org, c.req.Users...)
 	if c.state.Load() == running {
 		s.note(e)
 	}

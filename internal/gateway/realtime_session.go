@@ -152,6 +152,9 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	x, c := s.x, s.c
 	var e openai.ServerEvent
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
+	if known && e.Type == "error" {
+		data = x.finishError(c, data)
+	}
 	if known {
 		x.signals.observeAnswer(http.StatusOK, data)
 		s.captureToolItem(e.Type, data)

@@ -198,7 +198,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
-		m.Prompts.Note(x.rt.API, x.body, x.env.System, c.req.Users...)
+		m.Prompts.Note(x.rt.API, x.body, x.env.System, c.req.Org, c.req.Users...)
 		x.samplePrompt(c, m)
 		p = x.job.begins(c, m)
 	}

@@ -32,12 +32,20 @@ func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wi
 	if p := x.understand(); p != nil {
 		return nil, p
 	}
+	account, p := x.openStoredIDs(c)
+	if p != nil || account != nil {
+		return account, cmp.Or(p, x.refuseForeignID(account))
+	}
 	x.modelHash = xxhash.Sum64String(x.env.Model)
 	if x.env.Runs {
 		x.rt.Op = wire.OpRun
 		c.route = x.rt
 	}
-	return x.asked(c)
+	m, p := x.asked(c)
+	if p == nil || p.Code == "account_route" {
+		p = cmp.Or(x.refuseForeignID(m), p)
+	}
+	return m, p
 }
 
 // read reads the whole body into x.body, decompressed.

@@ -16,6 +16,7 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/lineage"
 	"andon/internal/wire"
+	"andon/internal/wire/storedid"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -200,6 +201,7 @@ func (se *sessionStage) readSessions(q *correction.Request) {
 	}
 	l := h.Lineage(&x.env, se.claims[:min(len(se.claims), mostSessions)])
 	for _, id := range l.IDs {
+		id = x.ids.FindSent(id) // Operators know a conversation by the IDs that its application has.
 		if lineage.Valid(id) {
 			q.Sessions = append(q.Sessions, strings.Clone(id))
 		}
@@ -235,6 +237,7 @@ func (se *sessionStage) noteResponse(c *call, data []byte) {
 	var o wire.Outcome
 	if x.wr.Outcome(x.rt, data, &o); o.ID != "" {
 		se.awaitsID = false
-		x.g.lineage.Note(order.SessionLink{Org: c.req.Org, ID: o.ID, Parent: c.req.Sessions[0], Response: true, Key: c.req.Key, Model: c.model.Name}, c.began)
+		id := x.ids.Seal(o.ID, storedid.Response)
+		x.g.lineage.Note(order.SessionLink{Org: c.req.Org, ID: id, Parent: c.req.Sessions[0], Response: true, Key: c.req.Key, Model: c.model.Name}, c.began)
 	}
 }

@@ -188,10 +188,10 @@ func (x *exchange) answerRejection(c *call, status int, body []byte) (why *reaso
 		return nil, true
 	}
 	isMissing := rejection.Missing && x.env.RefersToStored(x.body)
-	if !rejection.Signed && !isMissing && !x.carried.isWrongGuess(status) {
+	if !rejection.Signed && !isMissing {
 		return nil, false
 	}
-	return x.leaveUnreadable(c, q)
+	return x.leaveUnreadable(c)
 }
 
 // planRepair reports whether another attempt can go without state that this attempt had.

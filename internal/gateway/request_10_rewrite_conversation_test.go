@@ -38,6 +38,7 @@ func startTwoProviders(t *testing.T, api string) *twoProviders {
 	}))
 	t.Cleanup(first.Close)
 	p.configure = func(c *Config) {
+		c.PseudonymKey = strings.Repeat("k", 32) // The gateways open each other's sealed IDs.
 		c.Upstreams = []settings.Upstream{{Name: "first", Wire: api, BaseURL: first.URL, Key: "first"},
 			{Name: "second", Wire: api, BaseURL: p.sim.URL(), Key: "second"}, {Name: "third", Wire: api, BaseURL: p.sim.URL(), Key: "third"}}
 		c.Models[0].Upstream = "first"
@@ -414,8 +415,8 @@ func TestHolder_CorrectionsComeFirst(t *testing.T) {
 		id = p.apply(2, stopSmall)
 		before := len(received(t, p.sim))
 		expectRefusal(ofFallback, id)
-		if a, _ := continueStored(t, other, path, ofFallback); !strings.Contains(a.body, "previous_response_not_found") {
-			t.Errorf("a gateway that does not know the response answered %d %s", a.status, a.body)
+		if a, _ := continueStored(t, other, path, ofFallback); !strings.Contains(a.body, id) {
+			t.Errorf("a gateway that has not seen the response answered %d %s", a.status, a.body)
 		}
 		for _, request := range received(t, p.sim)[before:] {
 			if strings.Contains(request.Body, "sim-small") {
@@ -441,6 +442,17 @@ func TestHolder_ACompactionIsNeverDropped(t *testing.T) {
 		p.isDown.Store(false)
 		if a := ofFallback.speak(p.g, "after it"); a.header.Get("Andon-Model") != "sim-small" || !strings.Contains(p.lastBody(), ofFallback.signatures[0]) {
 			t.Errorf("the fallback's compaction was sent as %s", p.lastBody())
+		}
+
+		before := len(received(t, p.sim))
+		unknown := strings.ReplaceAll(ofFallback.next(), "sim0", "sim1") // Nobody has made these signatures.
+		if a := send(t, p.g, compacted.path, unknown); !strings.Contains(a.body, "invalid_encrypted_content") {
+			t.Errorf("a compaction that nobody can read got %d %s", a.status, a.body)
+		}
+		for _, request := range received(t, p.sim)[before:] {
+			if strings.Contains(request.Body, "in the outage") && !strings.Contains(request.Body, `"sim-large"`) {
+				t.Errorf("another provider got the prompt: %s", request.Body)
+			}
 		}
 	})
 }

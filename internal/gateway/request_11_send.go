@@ -78,6 +78,9 @@ type providerStage struct {
 	key      *catalog.Key // of the current attempt; nil: the gateway has sent none
 	otherKey *catalog.Key // replaces a key that the provider has rejected; nil: the request was not repeated for that
 
+	cloudSecrets  []string // the short-lived credentials of the current attempt
+	hasErrorEvent bool     // the stream has had an event that may quote a credential or an ID
+
 	claude              *movedClaude // nil: the current attempt is not for Claude's messages at a fallback
 	resendsWithoutFlags bool         // The provider has rejected beta flags of that attempt.
 	flagResends         int          // attempts so far for that reason
@@ -100,6 +103,7 @@ func (p *providerStage) roundTrip(ctx context.Context, rl *ruleset.Ruleset, req 
 	p.decidedBy = rl
 	req.Owner, req.Response = p, &p.response
 	body, resp, err := p.transport.RoundTrip(ctx, req)
+	p.cloudSecrets = req.ListCloudSecrets()
 	if err == nil {
 		p.output.status = resp.StatusCode
 		body = p.claude.convertHead(body, resp, p.x.id)
@@ -172,10 +176,15 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 	if saved := x.carried.findRejection(c.model); saved != nil {
 		return x.plain(c, savedBody{bytes.NewReader(saved.body)}, saved.head)
 	}
+	if x.lacksCompaction(c, body) {
+		saved := x.carried.rejection
+		return x.plain(c, savedBody{bytes.NewReader(saved.body)}, saved.head)
+	}
 	body = x.renameLimit(c, body)
 	if !x.claimOutgoing(body) {
 		return x.refuseOutgoing(c)
 	}
+	x.beginSealing(c)
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
 	x.beginContentWait(c)

@@ -19,8 +19,9 @@ import (
 
 // Stored history, such as a previous response, can be read only by the provider that made it. After a fallback or a
 // pin has ended, that is not the provider of the model that the caller asks for. The request then goes to the
-// conversation's holder: the model that this gateway has recorded for the response, or else each fallback and version
-// of the requested model in turn.
+// conversation's holder: the fallback or version of the requested model that a sealed ID names, or that this gateway
+// has recorded for the response, or whose provider confirms that it has the response or can decrypt the compaction.
+// The prompt is never sent on a guess.
 //
 // Every such move starts at the requested model, which must allow the request. It is a failover to the evaluator, so
 // the request keeps that model's restrictions, and the holder's own corrections apply too.
@@ -28,12 +29,13 @@ import (
 // holderQueue is the search for a conversation's holder.
 type holderQueue struct {
 	candidates []*catalog.Model // still to try; after them, the request goes to the requested model
-	isGuess    bool             // the candidates are all possible holders, and not the recorded one
+	isGuess    bool             // the requested model has rejected the request, and the candidates were asked
+	needsTrial bool             // each candidate has yet to show that it can decrypt the request's compaction
 	leaves     bool             // the current round has ended so that the request can go to the next candidate
 	atHolder   bool             // the request has moved to the first candidate
 	refusal    *reason          // why a likely holder did not get the request
 
-	rejection *savedRejection // the error that has started the guessing
+	rejection *savedRejection // the error that has started the search
 
 	fallbackAsked *catalog.Model // whose fallback isBoundToModel has asked
 	fallbackHolds bool           // what it has answered
@@ -41,11 +43,6 @@ type holderQueue struct {
 
 var holderUnavailable = reason{status: http.StatusServiceUnavailable, code: explain.CodeHolderUnavailable,
 	detail: "This conversation is stored with another model, which cannot serve it now. Try again later, or start a new conversation."}
-
-// isWrongGuess reports whether a status shows that the model which is being tried does not even have the route.
-func (s *carriedState) isWrongGuess(status int) bool {
-	return s != nil && s.atHolder && s.isGuess && status == http.StatusNotFound
-}
 
 // leavesForHolder reports whether an admitted request has to go to another model, which holds its conversation.
 func (x *exchange) leavesForHolder(c *call) bool {
@@ -70,9 +67,20 @@ func (x *exchange) canSeekHolder(c *call) bool {
 }
 
 // findRecordedHolder returns the model that made the request's previous response for the requested model at another
-// upstream. It returns nil if there is none, or if this gateway has not seen that response.
+// upstream. It returns nil if there is none, or if neither a sealed ID nor this gateway's records say so.
 func (x *exchange) findRecordedHolder(c *call) *catalog.Model {
 	id := conversation.FindPreviousID(&x.env)
+	if holder, isSealed := x.ids.FindUpstream(id); isSealed {
+		if holder == c.model.Endpoint.Hash {
+			return nil
+		}
+		for _, m := range x.listPossibleHolders(c) {
+			if m.Endpoint.Hash == holder {
+				return m
+			}
+		}
+		return nil
+	}
 	if id == "" || x.g.jobs.Find(c.model.Upstream, id) != nil {
 		return nil
 	}
@@ -131,7 +139,7 @@ func (x *exchange) listPossibleHolders(c *call) (holders []*catalog.Model) {
 
 // leaveUnreadable handles a request whose state the provider has rejected, and that no repair can help. It returns
 // what plainAnswer.check returns.
-func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason, again bool) {
+func (x *exchange) leaveUnreadable(c *call) (why *reason, again bool) {
 	s := x.carry()
 	switch {
 	case s.atHolder && x.canRepeat(c):
@@ -141,9 +149,13 @@ func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason
 		return &unreadableByFallback, false
 	case s.refusal != nil:
 		return s.refusal, false
-	case !s.isGuess && x.canSeekHolder(c) && x.canRepeat(c) && q.HasStoredHistory(&x.env) && !x.isMadeAt(c.model) && !x.isMadeAt(c.asked):
+	case !s.isGuess && x.canSeekHolder(c) && x.canRepeat(c) && !x.isMadeAt(c.model) && !x.isMadeAt(c.asked):
 		s.isGuess = true
-		s.candidates = x.listPossibleHolders(c)
+		s.candidates = x.askPossibleHolders(c)
+		s.needsTrial = len(s.candidates) == 0 && conversation.Request{Route: x.rt, Body: x.body}.BuildCompactionTrial() != nil
+		if s.needsTrial {
+			s.candidates = x.listPossibleHolders(c)
+		}
 		if len(s.candidates) > 0 {
 			return nil, true
 		}
@@ -155,9 +167,28 @@ func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason
 	return nil, false
 }
 
-// isMadeAt reports whether the gateway has seen a model's upstream make the previous response.
+// askPossibleHolders returns the first model whose provider confirms that it has the previous response, if there is one.
+// A sealed ID has already said where the response is.
+func (x *exchange) askPossibleHolders(c *call) []*catalog.Model {
+	id := conversation.FindPreviousID(&x.env)
+	if _, isSealed := x.ids.FindUpstream(id); isSealed || !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) {
+		return nil
+	}
+	for _, m := range x.listPossibleHolders(c) {
+		if x.hasResponse(c, m.Upstream, id) {
+			return []*catalog.Model{m}
+		}
+	}
+	return nil
+}
+
+// isMadeAt reports whether a model's upstream is known to have made the previous response.
 func (x *exchange) isMadeAt(m *catalog.Model) bool {
-	return x.g.jobs.Find(m.Upstream, conversation.FindPreviousID(&x.env)) != nil
+	id := conversation.FindPreviousID(&x.env)
+	if holder, isSealed := x.ids.FindUpstream(id); isSealed {
+		return holder == m.Endpoint.Hash
+	}
+	return x.g.jobs.Find(m.Upstream, id) != nil
 }
 
 // seekHolder ends a round of the search, and reports whether it has prepared another. why is nil unless the round's
@@ -206,6 +237,9 @@ func (r *rounds) moveToHolder(holder *catalog.Model) bool {
 // askHolderTime limits the question whether a fallback has a response.
 const askHolderTime = 3 * time.Second
 
+// compactionTrialTime limits the question whether a fallback can decrypt a compaction, for which its model has to read it.
+const compactionTrialTime = 30 * time.Second
+
 // plainID matches the IDs that are safe to use in a path.
 var plainID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,512}$`)
 
@@ -235,15 +269,36 @@ func (x *exchange) isBoundToModel(c *call) bool {
 
 // hasResponse asks an upstream whether it has stored a response.
 func (x *exchange) hasResponse(c *call, upstream, id string) bool {
+	collection := strings.TrimSuffix(x.r.URL.EscapedPath(), "/")
+	_, report := x.askUpstream(c, upstream, askHolderTime, http.MethodGet, x.wr.KeptPath(collection, id, ""), nil)
+	return report.ID() == id
+}
+
+// lacksCompaction reports whether the call's model is only a possible holder, and has failed to decrypt the compaction
+// in the outgoing body. The trial calls the model, so it waits until the model's corrections have admitted the request.
+func (x *exchange) lacksCompaction(c *call, body []byte) bool {
+	s := x.carried
+	if s == nil || !s.atHolder || !s.needsTrial {
+		return false
+	}
+	trial := conversation.Request{Route: x.rt, Body: body}.BuildCompactionTrial()
+	status, _ := x.askUpstream(c, c.model.Upstream, compactionTrialTime, http.MethodPost, x.r.URL.EscapedPath(), trial)
+	return status != http.StatusOK
+}
+
+// askUpstream sends a request of the gateway's own. The status is 0 if there is no answer in time.
+func (x *exchange) askUpstream(c *call, upstream string, within time.Duration, method, path string, body []byte) (status int, report job.Report) {
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, askHolderTime)
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	question := &job.Job{Wire: x.wr.Name(), Query: wires.WithoutKey(x.r.URL.RawQuery, x.secret)}
 	question.Upstream = upstream
-	collection := strings.TrimSuffix(x.r.URL.EscapedPath(), "/")
-	_, report, err := jobwatch.Ask(ctx, x.g.catalog(), question, http.MethodGet, x.wr.KeptPath(collection, id, ""))
-	return err == nil && report.ID() == id
+	status, report, err := jobwatch.Ask(ctx, x.g.catalog(), question, method, path, body)
+	if err != nil {
+		return 0, job.Report{}
+	}
+	return status, report
 }
 
 // savedRejection is the error with which a provider has started the search for a conversation's holder. If no other

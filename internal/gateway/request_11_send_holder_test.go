@@ -51,32 +51,27 @@ func TestHolder_APinDoesNotMoveConversationsToTheFallback(t *testing.T) {
 	})
 }
 
-func TestHolder_AnUnknownIDAsksEachAccountOnce(t *testing.T) {
+func TestHolder_AnUnknownIDSendsThePromptNowhereElse(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		p := startTwoProviders(t, "all")
-		for _, c := range []struct {
-			fallbackAt string
-			want       []string
-		}{
-			{"first", []string{"sim-large", "sim-large-0"}},
-			{"second", []string{"sim-large", "sim-small", "sim-large-0"}},
-			{"third", []string{"sim-large", "sim-small"}},
-		} {
-			g := p.addChangedGateway("at-"+c.fallbackAt, func(cfg *Config) { cfg.Models[1].Upstream = c.fallbackAt })
+		for _, fallbackAt := range []string{"first", "second", "third"} {
+			g := p.addChangedGateway("at-"+fallbackAt, func(cfg *Config) { cfg.Models[1].Upstream = fallbackAt })
 			before := len(received(t, p.sim))
 			a, _ := continueStored(t, g, "/v1/responses", "resp_sim_mistyped")
 			if a.status/100 != 4 || !strings.Contains(a.body, "previous_response_not_found") || a.header.Get("Andon-Fallback-From") != "" {
-				t.Errorf("with the fallback at %s, the caller got %d %v %s", c.fallbackAt, a.status, a.header, a.body)
+				t.Errorf("with the fallback at %s, the caller got %d %v %s", fallbackAt, a.status, a.header, a.body)
 			}
 			var asked []string
 			for _, request := range received(t, p.sim)[before:] {
 				var sent struct{ Model string }
 				json.Unmarshal([]byte(request.Body), &sent)
-				asked = append(asked, sent.Model)
+				if sent.Model != "" {
+					asked = append(asked, sent.Model)
+				}
 			}
-			if !slices.Equal(asked, c.want) {
-				t.Errorf("with the fallback at %s, the request went to %v, want %v", c.fallbackAt, asked, c.want)
+			if !slices.Equal(asked, []string{"sim-large"}) {
+				t.Errorf("with the fallback at %s, the request went to %v", fallbackAt, asked)
 			}
 		}
 	})

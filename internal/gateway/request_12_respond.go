@@ -72,6 +72,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		if strings.HasPrefix(k, "Andon-") || routes && upstream.LeadsElsewhere(k) || len(named) > 0 && upstream.IsHopByHop(named, k) {
 			continue
 		}
+		vs = x.redactHeader(c, vs)
 		if is, absolute := upstream.HoldsAddress(k); is && routes {
 			if at, ok := x.localAddress(c.model.Endpoint.Host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {

@@ -7,6 +7,7 @@ import (
 	"andon/internal/domain/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/job"
+	"andon/internal/wire"
 )
 
 // This file makes the buffers of a response draw on the budget for buffered bytes.
@@ -66,7 +67,7 @@ func (x *exchange) resizeBuffer(size int) {
 func (a *plainAnswer) needsWhole() bool {
 	x := a.x
 	describesJob := a.begins && x.job.kind != job.Response
-	return !x.g.cfg.Observes() && (a.metered || a.retrieved || a.screened || describesJob || x.rewrite.tokenLimit().rule != nil)
+	return !x.g.cfg.Observes() && (a.metered || a.retrieved || a.screened || x.ids != nil && x.rt.Op != wire.OpStored || describesJob || x.rewrite.tokenLimit().rule != nil)
 }
 
 // growBuffer enlarges a full x.buf to at most limit bytes, and reports whether the budget had room. It waits for room

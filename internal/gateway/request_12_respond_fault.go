@@ -35,7 +35,11 @@ func (x *exchange) judgeEvent(framer *wire.Framer, event []byte, notable bool) {
 		if _, isException := wire.ReadException(event); !isException && !notable {
 			return
 		}
-	} else if x.rt.Answers || !wire.IsErrorEvent(event) && !(notable && x.wr.Troubled(event)) {
+	} else if !wire.IsErrorEvent(event) && !(notable && x.wr.Troubled(event)) {
+		return
+	}
+	x.provider.hasErrorEvent = true
+	if x.rt.Answers && !x.rt.Frames {
 		return
 	}
 	data, _ := framer.Data(event, x.scratch[:0])

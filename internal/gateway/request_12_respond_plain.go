@@ -101,10 +101,11 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		return x.deny(c, why, fallback)
 	}
 	c.stopKeepAlives()
+	out = x.finishBody(c, resp, out)
 	if a.whole {
 		return a.sendWhole(out)
 	}
-	a.sendInPieces()
+	a.sendInPieces(out)
 	return true
 }
 
@@ -129,16 +130,20 @@ func (a *plainAnswer) enough() int {
 	switch {
 	case a.metered, a.retrieved, a.screened, x.signals.readsAnswer(), len(x.signals.trials) > 0, x.hasShadowReview(), a.begins && x.job.kind != job.Response:
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
+	case x.ids != nil:
+		return maxEvent // an ID to seal may be at its end
 	case a.mustReadModel():
 		return maxEvent // Gemini and embeddings name their model last
 	case x.recording.copiesResponse():
 		return maxEvent // a transcript needs all of it
 	case x.rewrite.tokenLimit().rule != nil:
 		return maxEvent // it is withheld if it has too many tokens
-	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, x.usesFailover(a.c) && (x.generates() || !answered(a.resp)):
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, x.usesFailover(a.c) && x.generates():
 		return maxObserved // so may the provider's refusal or error
+	case !answered(a.resp):
+		return maxObserved // an error may quote a credential
 	case x.recordsTools() && a.c.offersTools():
-		return maxObserved // and its tool calls
+		return maxObserved // a response may have tool calls
 	}
 	return len(x.buf)
 }
@@ -337,10 +342,14 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 }
 
 // sendInPieces passes on an answer that is too large to hold in memory. From here on, ending the
-// call breaks the connection.
-func (a *plainAnswer) sendInPieces() {
+// call breaks the connection. piece replaces what has been read so far.
+func (a *plainAnswer) sendInPieces(piece []byte) {
 	x, c := a.x, a.c
-	x.sendHead(c, a.resp, a.resp.ContentLength)
+	length := a.resp.ContentLength
+	if length >= 0 {
+		length += int64(len(piece) - len(a.body))
+	}
+	x.sendHead(c, a.resp, length)
 	defer a.conn.Close()
 	var last tail
 	var err error
@@ -353,7 +362,7 @@ func (a *plainAnswer) sendInPieces() {
 			x.tally.text.AddBytes(n)
 		}
 		x.deadline(c)
-		if err := x.writeBody(c, x.buf[:n]); err != nil {
+		if err := x.writeBody(c, piece); err != nil {
 			c.depart()
 			a.broken()
 			return
@@ -367,6 +376,7 @@ func (a *plainAnswer) sendInPieces() {
 			x.tryCoverResponse(freeBytes)
 		}
 		n, err = a.conn.Read(x.buf)
+		piece = x.buf[:n]
 		if err != nil && err != io.EOF || c.state.Load() != running {
 			a.broken()
 			panic(http.ErrAbortHandler)

@@ -372,6 +372,11 @@ func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *rea
 // did. After the first one, a sweep may end the stream.
 func (r *relay) pass(events []byte) bool {
 	x, c, first := r.x, r.c, !r.sent
+	if x.ids != nil || x.provider.hasErrorEvent {
+		buffer := sealingBuffers.Get().(*[]byte)
+		defer sealingBuffers.Put(buffer)
+		events = x.finishEvents(c, buffer, events)
+	}
 	c.out.Lock()
 	defer c.out.Unlock()
 	if c.state.Load() != running {

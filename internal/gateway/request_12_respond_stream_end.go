@@ -36,7 +36,9 @@ func (r *relay) complete() bool {
 	}
 	x.outcome.output = max(x.outcome.output, fault.OutputMissing)
 	x.sendHead(r.c, r.resp, -1)
-	x.writeBody(r.c, x.buf[:r.held])
+	buffer := sealingBuffers.Get().(*[]byte)
+	x.writeBody(r.c, x.finishEvents(r.c, buffer, x.buf[:r.held]))
+	sealingBuffers.Put(buffer)
 	r.releaseBulkBuffer()
 	x.outcome.end(resultOK)
 	return true

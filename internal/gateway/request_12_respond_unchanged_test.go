@@ -52,9 +52,10 @@ func (p *provider) forget() {
 	p.mu.Unlock()
 }
 
+// toProvider sends all models to a provider. Its IDs are not sealed, so tests can compare responses byte for byte.
 func toProvider(pr *provider, key string) func(*Config) {
 	return func(c *Config) {
-		c.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: pr.URL, Key: key}}
+		c.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: pr.URL, Key: key, SealIDs: new(false)}}
 	}
 }
 

@@ -3,12 +3,12 @@ package gateway
 import (
 	"cmp"
 	"net/http"
-	"slices"
 	"strings"
 
 	"andon/correction"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/transcript"
+	"andon/internal/wire/conversation"
 	"andon/internal/wire/hook"
 	"andon/internal/wire/step"
 	"andon/order"
@@ -79,7 +79,7 @@ func (x *exchange) newRecording(c *call) *recording {
 
 // namesResponse reports whether one of a request's session IDs is that of a stored response, which it continues.
 func (x *exchange) namesResponse(c *call, id string) bool {
-	return slices.Contains(x.env.Session, "response:"+id) || x.g.lineage.FindRoot(c.req.Org, id) != id
+	return x.ids.FindSent(conversation.FindPreviousID(&x.env)) == id || x.g.lineage.FindRoot(c.req.Org, id) != id
 }
 
 // beginRecordedResponse prepares to copy a provider's response. It first records an earlier one, which the caller

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -136,7 +137,7 @@ func TestRecording_FollowsConditionAndErasure(t *testing.T) {
 		awaitRecordedSteps(t, g, "user: "+prompt, "text: yes")
 		g.traits.Apply(&order.TraitTerms{Version: "erased", Erased: []order.ErasedUser{{User: g.pseudo.Of("u-17"), At: time.Now()}}})
 		awaitRecordedSteps(t, g)
-		if transcript.HasSessions(g.locateTranscripts()) {
+		if transcript.HasSessions(filepath.Join(g.cfg.Data, transcript.Folder)) {
 			t.Error("the erased session still has a file")
 		}
 	})

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"andon/api"
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
@@ -90,14 +89,8 @@ func (s *evidenceSite) expect(command string, texts ...string) string {
 
 // addOperator returns the site as a new operator uses it.
 func (s *evidenceSite) addOperator(name, role string) *evidenceSite {
-	invited, err := ops.Do(s.t.Context(), s.Operator, ops.Send(ops.CreateOperator, api.NewOperator{Name: name, Role: role}))
-	s.failOnError(err)
-	client := *s.Operator
-	client.Token = invited.Token
-	enrolled, err := ops.Do(s.t.Context(), &client, ops.Call(ops.EnrollOperator))
-	s.failOnError(err)
 	other := *s
-	other.token = enrolled.Token
+	other.token = createOperatorToken(s.t, s.Installation, name, role)
 	return &other
 }
 

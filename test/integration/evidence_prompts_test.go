@@ -46,7 +46,7 @@ func TestSnapshot_ProtectsSystemPromptsLikeTranscripts(t *testing.T) {
 		run("incidents create misbehavior")
 		expectPrompts("e-1", true, false)
 		expectPrompts("e-2", true, true)
-		expectNoFileWith(t, "MARKER")
+		expectNoFileWith(t, "MARKER", "system_prompt_texts")
 
 		verifyIdentity(t, in)
 		if output := run("ledger retention erase-user u-17 --reason test"); strings.Contains(output, "may have system prompts") {
@@ -75,20 +75,21 @@ func sendPrompt(t *testing.T, key, user, system string) {
 	response.Body.Close()
 }
 
-// expectNoFileWith searches the data folders of the control plane and the gateway, which must have a snapshot.
-func expectNoFileWith(t *testing.T, text string) {
+// expectNoFileWith searches the data folders of the control plane and the gateway. Some file must have
+// the text of witness, which shows that the search reaches the right files.
+func expectNoFileWith(t *testing.T, text, witness string) {
 	t.Helper()
-	hasSnapshot := false
+	hasWitness := false
 	err := filepath.WalkDir(filepath.Dir(t.TempDir()), func(path string, _ fs.DirEntry, _ error) error {
 		data, _ := os.ReadFile(path) // Folders cannot be read, and temporary files disappear.
-		hasSnapshot = hasSnapshot || bytes.Contains(data, []byte("system_prompt_texts"))
+		hasWitness = hasWitness || bytes.Contains(data, []byte(witness))
 		if bytes.Contains(data, []byte(text)) {
 			t.Errorf("%s has the text %q", path, text)
 		}
 		return nil
 	})
-	if err != nil || !hasSnapshot {
-		t.Errorf("found no snapshot: %v", err)
+	if err != nil || !hasWitness {
+		t.Errorf("found no file with %q: %v", witness, err)
 	}
 }
 
@@ -109,7 +110,7 @@ func TestSnapshot_HasNoUnaskedTextWithoutTranscripts(t *testing.T) {
 		run("incidents create misbehavior")
 		run("stop --session run-u-17 --org acme --incident i-1 --reason test --yes")
 		run("stop sim-large --incident i-1 --reason test --yes")
-		expectNoFileWith(t, "MARKER")
+		expectNoFileWith(t, "MARKER", "system_prompt_texts")
 
 		run("incidents evidence take --incident i-1 --reason test")
 		hasText := false

@@ -45,12 +45,31 @@ func runCommand(t *testing.T, in *apptest.Installation, args ...string) string {
 	return output
 }
 
+const adminPassword = "correct horse battery staple"
+
 // verifyIdentity lets the administrator erase users.
 func verifyIdentity(t *testing.T, in *apptest.Installation) {
 	t.Helper()
-	const password = "correct horse battery staple"
-	_, err := ops.Do(t.Context(), in.Operator, ops.Send(ops.SetPassword, api.NewPassword{Password: password}))
+	_, err := ops.Do(t.Context(), in.Operator, ops.Send(ops.SetPassword, api.NewPassword{Password: adminPassword}))
 	must(t, err)
-	_, err = ops.Do(t.Context(), in.Operator, ops.Send(ops.StepUp, api.StepUp{Password: password}))
+	stepUp(t, in)
+}
+
+// stepUp enters the password that verifyIdentity has set.
+func stepUp(t *testing.T, in *apptest.Installation) {
+	t.Helper()
+	_, err := ops.Do(t.Context(), in.Operator, ops.Send(ops.StepUp, api.StepUp{Password: adminPassword}))
 	must(t, err)
+}
+
+// createOperatorToken enrolls a new operator, and returns the token.
+func createOperatorToken(t *testing.T, in *apptest.Installation, name, role string) string {
+	t.Helper()
+	invited, err := ops.Do(t.Context(), in.Operator, ops.Send(ops.CreateOperator, api.NewOperator{Name: name, Role: role}))
+	must(t, err)
+	client := *in.Operator
+	client.Token = invited.Token
+	enrolled, err := ops.Do(t.Context(), &client, ops.Call(ops.EnrollOperator))
+	must(t, err)
+	return enrolled.Token
 }

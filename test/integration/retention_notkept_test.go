@@ -13,7 +13,7 @@ func TestLegalHold_SaysWhatItDoesNotKeep(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := apptest.Start(t, apptest.Options{})
 		output, code := in.RunCommand("ledger", "retention", "hold", "everything", "--reason", "claim by globex")
-		if code != 0 || !strings.Contains(output, "does not keep") || !strings.Contains(output, "transcripts") {
+		if code != 0 || !strings.Contains(output, "replaced without its disk") || !strings.Contains(output, "transcripts") {
 			t.Errorf("exit code %d: %s", code, output)
 		}
 	})

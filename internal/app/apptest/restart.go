@@ -20,6 +20,12 @@ func (in *Installation) EditControlData(edit func(folder string)) {
 	in.StartControl(0)
 }
 
+// ChangeControlToken restarts the control plane with another control.token.
+func (in *Installation) ChangeControlToken(token string) {
+	in.t.Helper()
+	in.EditControlData(func(string) { in.control.cfg.Control.Token = token })
+}
+
 // StopControl shuts the control plane down until StartControl.
 func (in *Installation) StopControl() { in.stopProcess(in.control) }
 

@@ -247,7 +247,7 @@ type Sim struct {
 func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
-		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
+		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true, PseudonymizeUsers: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
 			HistoryMemory: controlconfig.DefaultCacheMemory, Probes: Probes{Every: time.Minute}, Requests: Requests{Keep: controlconfig.DefaultRequestsKeep}},
 		Gateway: settings.Default(),

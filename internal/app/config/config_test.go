@@ -80,7 +80,7 @@ func TestLoadReadsEveryLayer(t *testing.T) {
 	}
 	want := Default()
 	want.Data = "/var/lib/andon"
-	want.Control = Control{Listen: "127.0.0.1:1", Store: "sqlite", Bus: "embedded", Origin: "andon.local", BusListen: "0.0.0.0:4222", Token: "b-secret", StepUp: "factor", DefaultCases: true, OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, BusTLS: settings.TLS{Mode: "auto"}, Thresholds: Default().Control.Thresholds, Triggers: Default().Control.Triggers, HistoryMemory: 32 << 20, Probes: Default().Control.Probes, Requests: Requests{Keep: 90 * 24 * time.Hour}}
+	want.Control = Control{Listen: "127.0.0.1:1", Store: "sqlite", Bus: "embedded", Origin: "andon.local", PseudonymizeUsers: true, BusListen: "0.0.0.0:4222", Token: "b-secret", StepUp: "factor", DefaultCases: true, OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, BusTLS: settings.TLS{Mode: "auto"}, Thresholds: Default().Control.Thresholds, Triggers: Default().Control.Triggers, HistoryMemory: 32 << 20, Probes: Default().Control.Probes, Requests: Requests{Keep: 90 * 24 * time.Hour}}
 	g := &want.Gateway
 	g.Name, g.Listen, g.Lease, g.MaxBody = "gw-eu", "127.0.0.1:3", 5*time.Second, 8<<20
 	g.Identity = settings.Identity{Mode: "header", TrustedProxies: []string{"10.1.0.0/16", "10.2.0.0/16"}}
@@ -120,6 +120,9 @@ func TestPrintHidesSecretsAndReadsBack(t *testing.T) {
 		t.Fatalf("the output does not read back: %v\n%s", err, b.String())
 	}
 	c.Control.Token, c.Gateway.Upstreams[0].Key = hidden, hidden
+	for i := range c.Gateway.Upstreams {
+		c.Gateway.Upstreams[i].SealIDs = new(true) // The default is printed too.
+	}
 	if d := cmp.Diff(c, again, cmpopts.IgnoreUnexported(Config{}), cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("(-want +got)\n%s\n%s", d, b.String())
 	}

@@ -107,6 +107,8 @@ func (p *page) section(title, path string, v reflect.Value) {
 			kind = "number"
 		case bool:
 			kind, set = "Boolean", "`false`"
+		case *bool:
+			kind, set = "Boolean", "`true`"
 		case map[string]string:
 			kind = "map of strings"
 		case map[string]settings.Amount:

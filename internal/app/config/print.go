@@ -191,6 +191,8 @@ func named(v reflect.Value, prefix string, all map[string]any) {
 // shown returns a field's value for display, with secrets redacted.
 func shown(path string, f reflect.Value) any {
 	switch x := f.Interface().(type) {
+	case *bool:
+		return x == nil || *x
 	case string:
 		return Redact(path, x)
 	case []string:

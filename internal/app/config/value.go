@@ -54,6 +54,9 @@ func set(v reflect.Value, text string) error {
 			return fmt.Errorf("%q is not a Boolean value. Use true or false", text)
 		}
 		*p = yes
+	case **bool: // It is true by default, and so nil until it is set.
+		*p = new(bool)
+		return set(v.Elem(), text)
 	case encoding.TextUnmarshaler:
 		return p.UnmarshalText([]byte(text))
 	default:

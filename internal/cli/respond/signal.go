@@ -218,6 +218,12 @@ func (c *command) printSignal(v *api.Signal) error {
 	for _, name := range slices.Sorted(maps.Keys(v.Amounts)) {
 		row("Amount", name+" "+strconv.FormatFloat(v.Amounts[name], 'f', -1, 64))
 	}
+	for _, hash := range v.Personal {
+		row("Text hash", hash)
+	}
+	if v.Erased {
+		c.Printf("The signal's text was erased.\n")
+	}
 	if v.Text != "" {
 		c.PrintQuoted(v.Text)
 	}

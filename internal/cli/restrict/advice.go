@@ -53,7 +53,7 @@ func (c *command) applyAdvice(ctx context.Context, bundle string, scopeArgs []st
 			return err
 		}
 		if !isCondition {
-			o.scope.reach.Models = append(o.scope.reach.Models, term.SplitList(arg)...)
+			o.scope.reach.Models = append(o.scope.reach.Models, words.SplitList(arg)...)
 		}
 	}
 	scope, _, err := o.scope.Scopes()

@@ -28,9 +28,11 @@ type options struct {
 	share                          float64
 	shadow, preview, yes           bool
 	glass, unheld, quiet           bool
-	acceptsUnknownVersion          bool // only andon pin has this flag
+	acceptsUnknownVersion          bool     // only andon pin has this flag
+	orgUsers                       []string // only andon block has this flag
 	evidence                       term.EvidenceFlags
 
+	hasMore    bool          // the command applies another correction after this one
 	withCommon *words.Action // the typed command with --common, for the hint after a filter
 }
 
@@ -76,6 +78,9 @@ func (c *command) correct(v *verb) *cobra.Command {
 	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
 		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
 	}
+	if cmd.Name() == "block" {
+		cmd.Flags().StringArrayVar(&o.orgUsers, words.OrgUsersFlag, nil, "also block `ORG=USERS`, such as globex=u-1,u-2, with a correction of their own; repeat it for each further organization")
+	}
 	if cmd.Name() == "pin" {
 		cmd.Flags().BoolVar(&o.acceptsUnknownVersion, "unknown-version", false, "accept a version that no gateway has, although every request will then be refused")
 	}
@@ -94,6 +99,9 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 	d, err := c.draft(v, o, args)
 	if err != nil {
 		return err
+	}
+	if len(o.orgUsers) > 0 {
+		return c.runForEachOrg(cmd, v, o, d)
 	}
 	return c.runDraft(cmd, v, o, d)
 }
@@ -212,9 +220,13 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 	return d.Kind == correction.Stop || d.Kind == correction.Access && (d.Scope.All || d.Params["mode"] == "allow_only") || pin
 }
 
-// applyOrAsk applies a correction. If a gateway would enforce a much stricter substitute, the operator has to accept it.
+// applyOrAsk applies a correction. The operator has to accept that it reaches namesakes, or that a gateway would enforce
+// a much stricter substitute.
 func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft, o *options, wait time.Duration) error {
 	err := c.apply(ctx, cl, d, o, wait)
+	if d.Accept = c.AskConsent(err, o.yes); d.Accept != nil {
+		err = c.apply(ctx, cl, d, o, wait)
+	}
 	if !c.AcceptsSubstitute(err, o.yes) {
 		return err
 	}
@@ -320,6 +332,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		}
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
+	if flags.hasMore { // The next step depends on all of them.
+		return err
+	}
 	c.offerIncident(ctx, cl, &v)
 	c.explainPromptFilter(&v, flags.withCommon)
 	if !c.SuggestRestoration(ctx, cl, &v) {

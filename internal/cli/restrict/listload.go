@@ -44,7 +44,8 @@ each entry. FILE is a UTF-8 or UTF-16 file, or - for standard input, in one of t
   - One entry per line. Empty lines and comments that start with # are ignored.
   - A JSON array, or a YAML or Markdown list.
   - A table separated by commas, semicolons, tabs or spaces. Andon picks the column by its header,
-    such as user_id. If the header is missing or ambiguous, use --column.
+    such as user_id. If the header is missing or ambiguous, use --column. If a table of users
+    also has a column such as org, each row matches only that organization's user.
 
 A line that looks like an ID with other text, such as "u-1 spam", is refused unless you give
 --column. Names such as "acme support" are loaded whole. If a real name is refused, use --lines.
@@ -134,6 +135,9 @@ func (c *command) loaded(v *api.List) {
 	from := "the file"
 	if l.Column != "" {
 		from = "column " + l.Column
+	}
+	if l.OrgColumn != "" {
+		from += ", with the organizations in column " + l.OrgColumn
 	}
 	if l.First != "" {
 		c.Printf("The first entry in %s is %s, and the last is %s.\n", from, l.First, l.Last)

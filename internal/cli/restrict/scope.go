@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 var errNoScope = term.Usagef("Add model=NAME, org=NAME, user=NAME, key=ID or --when EXPRESSION, or use --all for every request.",
@@ -90,7 +91,7 @@ func (f *ScopeFlags) spared() (*correction.Scope, error) {
 // together reads conditions that all have to hold: "org=acme,globex,tier=gold".
 func together(text string) (one correction.Scope, err error) {
 	var parts []string
-	for _, p := range term.SplitList(text) {
+	for _, p := range words.SplitList(text) {
 		if strings.Contains(p, "=") && !strings.HasPrefix(p, `"`) || len(parts) == 0 {
 			parts = append(parts, p)
 		} else {

@@ -28,7 +28,7 @@ const (
 // callerAmong reads the conditions that name a caller.
 func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
 	for _, a := range args {
-		if name, is := strings.CutPrefix(a, "user="); is && len(term.SplitList(strings.Trim(name, ", "))) > 1 { // a caller has one user
+		if name, is := strings.CutPrefix(a, "user="); is && len(words.SplitList(strings.Trim(name, ", "))) > 1 { // a caller has one user
 			c.Eprintf("%s %q is treated as one user name. To check several users, run the command once for each.\n", term.Warning, name)
 			who.Users = append(who.Users, name)
 			continue

@@ -58,7 +58,7 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	if strings.Trim(value, ", \t") == "" { // a variable of the shell is not set
 		return false, Usagef(name+"=VALUE", "The condition %q has no value after the equals sign.", s)
 	}
-	if name == "attribute" && len(SplitList(value)) == 1 && strings.HasPrefix(value, `"`) {
+	if name == "attribute" && len(words.SplitList(value)) == 1 && strings.HasPrefix(value, `"`) {
 		values, err := Values(s, value)
 		scope.Attributes = append(scope.Attributes, values...)
 		return err == nil, err
@@ -71,7 +71,7 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	for _, v := range SplitList(value) {
+	for _, v := range words.SplitList(value) {
 		if other, _, is := strings.Cut(v, "="); is && IsDimension(strings.TrimSpace(other)) {
 			return false, Usagef(strings.ReplaceAll(s, ",", " "), "%q contains two conditions. Separate them with a space instead of a comma. A request must match both.", s)
 		}

@@ -3,9 +3,10 @@ package term
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/words"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -113,39 +114,14 @@ func (v *textValue) Set(text string) error {
 	return Usagef("Give --"+v.flag.Name+" a value, or leave the flag out.", says, v.flag.Name)
 }
 
-// quotedItem matches a first item in double quotes, which may follow a name and =, up to its comma.
-var quotedItem = regexp.MustCompile(`^(\s*(?:[\w-]+=)?"(?:[^"\\]|\\.)*"\s*)(?:,|$)`)
-
-// SplitList splits a text at the commas that are not inside a quoted value.
-func SplitList(text string) (items []string) {
-	for {
-		item, _, _ := strings.Cut(text, ",")
-		if quoted := quotedItem.FindStringSubmatch(text); quoted != nil {
-			item = quoted[1]
-		}
-		if items = append(items, item); len(item) == len(text) {
-			return items
-		}
-		text = text[len(item)+1:]
-	}
-}
-
-// Values splits a text at its commas. A value in double quotes is read as a Go string, as words.Condition writes it.
-// It is an error if a value is empty; arg is the whole argument, for that error.
+// Values is words.ReadList for a part of an argument. arg is the whole argument, for the error.
 func Values(arg, text string) ([]string, error) {
-	all := SplitList(text)
-	for i := range all {
-		if all[i] = strings.TrimSpace(all[i]); strings.HasPrefix(all[i], `"`) {
-			value, err := strconv.Unquote(all[i])
-			if err == nil {
-				all[i] = value
-			} else if strings.Contains(text, ",") {
-				return nil, Usagef(`End the value with a double quote. Inside it, write \" for a quote and \\ for a backslash.`, "Cannot read the quoted value in %q.", arg)
-			}
-		}
-		if all[i] == "" {
-			return nil, Usagef("Remove the extra comma, or check for a shell variable that is not set.", "The list %q contains an empty value.", arg)
-		}
+	all, err := words.ReadList(text)
+	switch {
+	case errors.Is(err, words.ErrQuote):
+		return nil, Usagef(`End the value with a double quote. Inside it, write \" for a quote and \\ for a backslash.`, "Cannot read the quoted value in %q.", arg)
+	case err != nil:
+		return nil, Usagef("Remove the extra comma, or check for a shell variable that is not set.", "The list %q contains an empty value.", arg)
 	}
 	return all, nil
 }

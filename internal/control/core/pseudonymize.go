@@ -6,13 +6,16 @@ import (
 	"encoding/json/v2"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -26,21 +29,41 @@ import (
 type Pseudonymizer struct {
 	Own Pseudonyms // The installation's pseudonyms. They are nil until a starting control plane has derived them.
 
-	// IsShared reports whether the gateways use Own too. It takes mu.
+	// IsShared reports whether all connected gateways use Own too. It takes mu.
 	IsShared func() bool
 
 	// ListScoped returns the users in the scopes of the corrections that some records are or refer to. It takes mu.
 	ListScoped func(ids []string) []string
+
+	typed map[string]string // The IDs that it has replaced, by pseudonym.
 }
 
-// checkKey returns an error unless gateways will recognize the pseudonyms.
-func (p *Pseudonymizer) checkKey() error {
-	if p.Own != nil && p.IsShared() {
-		return nil
-	}
-	return api.NewProblem("unavailable", "Andon cannot replace the user ID with a pseudonym, because the control plane does not have the key that the gateways use. "+
-		"Use the user's pseudonym or API key instead, or give the control plane and all gateways the same gateway.pseudonym_key.")
+// revealTyped puts the IDs that it has replaced back into a text for the operator who has typed them. A command in
+// that text then also works on a list of names.
+func (p *Pseudonymizer) revealTyped(text string) string {
+	return pseudonymPattern.ReplaceAllStringFunc(text, func(match string) string {
+		if typed := p.typed[strings.Trim(match, "'")]; plainID.MatchString(typed) {
+			return typed
+		}
+		return match
+	})
 }
+
+// writeWarning encodes a warning with the IDs that the request has typed.
+func (p *Pseudonymizer) writeWarning(encoder *jsontext.Encoder, warning api.Warning) error {
+	type plainWarning api.Warning // Encoding it does not call this function again.
+	warning.Detail = p.revealTyped(warning.Detail)
+	return json.MarshalEncode(encoder, plainWarning(warning))
+}
+
+// plainID matches the IDs that need no quotes anywhere in a command.
+var plainID = regexp.MustCompile(`^\w[\w.@+-]*$`)
+
+// pseudonymPattern matches a pseudonym, with the quotes that it has as the operand of a command.
+var pseudonymPattern = regexp.MustCompile(`'~~?[0-9a-f]{16}'|~~?[0-9a-f]{16}`)
+
+// hasSharedKey reports whether gateways will recognize the pseudonyms.
+func (p *Pseudonymizer) hasSharedKey() bool { return p.Own != nil && p.IsShared() }
 
 // User returns the pseudonym of a user, for a record or a search.
 func (p *Pseudonymizer) User(user string) string {
@@ -51,14 +74,11 @@ func (p *Pseudonymizer) User(user string) string {
 }
 
 // SealKey returns an API key with the pseudonym of its user, whose ID only gateways read.
-func (p *Pseudonymizer) SealKey(k order.Key) (order.Key, error) {
-	if p == nil || k.User == "" {
-		return k, nil
+func (p *Pseudonymizer) SealKey(k order.Key) order.Key {
+	if p == nil || k.User == "" || !p.hasSharedKey() {
+		return k
 	}
-	if err := p.checkKey(); err != nil {
-		return k, err
-	}
-	return k.SealUser(p.Own.Key(), p.User(k.User)), nil
+	return k.SealUser(p.Own.Key(), p.User(k.User))
 }
 
 // Apply replaces the user IDs in the value that v points to. The value must share no memory with the state.
@@ -94,18 +114,16 @@ func splitValues(list string) []string {
 
 // apply is Apply with further IDs to replace in texts. It returns the pseudonyms of all IDs that it has found.
 func (p *Pseudonymizer) apply(v any, more []string) (map[string]string, error) {
-	r := &userReplacer{Pseudonymizer: p, found: map[string]string{}}
+	if p.Own == nil {
+		return nil, nil
+	}
+	r := &userReplacer{Pseudonymizer: p, found: map[string]string{}, isShared: sync.OnceValue(p.IsShared)}
 	for _, user := range more {
 		r.replace(user, false)
 	}
 	visitStructs(reflect.ValueOf(v), r.replaceFields)
 	if r.err != nil || len(r.found) == 0 {
 		return nil, r.err
-	}
-	if r.isEnforced || p.Own == nil {
-		if err := p.checkKey(); err != nil {
-			return nil, err
-		}
 	}
 	visitStructs(reflect.ValueOf(v), r.replaceTexts)
 	return r.found, nil
@@ -136,10 +154,10 @@ func visitStructs(v reflect.Value, visit func(reflect.Value)) {
 // userReplacer is the state of one call of Apply.
 type userReplacer struct {
 	*Pseudonymizer
-	found      map[string]string // The pseudonyms, by ID.
-	variables  []string          // The references to playbook variables that stand for whole users.
-	isEnforced bool              // A scope has an ID, so gateways have to recognize its pseudonym.
-	err        error
+	found     map[string]string // The pseudonyms, by ID.
+	variables []string          // The references to playbook variables that stand for whole users.
+	isShared  func() bool       // Otherwise scopes keep their IDs, so that gateways still enforce them.
+	err       error
 }
 
 // replace returns the pseudonym of a user. It leaves a value alone that validation has to report.
@@ -156,10 +174,15 @@ func (r *userReplacer) replace(user string, exact bool) string {
 		return r.User(user)
 	}
 	r.found[user] = r.User(user)
-	if exact && r.Own != nil {
-		return correction.ExactPseudonym(user, r.Own.Of)
+	pseudonym := r.found[user]
+	if exact {
+		pseudonym = correction.ExactPseudonym(user, r.Own.Of)
 	}
-	return r.found[user]
+	if r.typed == nil {
+		r.typed = map[string]string{}
+	}
+	r.typed[pseudonym] = user
+	return pseudonym
 }
 
 // replaceFields replaces the IDs in those fields of a struct that hold users.
@@ -244,9 +267,11 @@ func (r *userReplacer) replaceScopes(v reflect.Value) {
 	}
 	for name, scope := range scopes {
 		replaced, err := scope.ReplaceUsers(name == "except" || name == "who", allows, func(user string, exact bool) string {
-			pseudonym := r.replace(user, exact)
-			r.isEnforced = r.isEnforced || r.found[user] != ""
-			return pseudonym
+			isKeyID := state.Number(user, "k-") > 0 // It is in the ledger anyway, and a warning points the mistake out.
+			if isKeyID || !r.isShared() {
+				return user
+			}
+			return r.replace(user, exact)
 		})
 		if err != nil {
 			r.err = cmp.Or[error](r.err, api.BadField(name+".when", "The setting control.pseudonymize_users is on, and "+err.Error()+"."))
@@ -304,6 +329,14 @@ func (r *userReplacer) replaceInText(text string) string {
 		text = replaceWord(text, user, r.found[user])
 	}
 	return text
+}
+
+// ReplaceUserInText replaces a user's ID in a text, unless the ID is so short that it could be an ordinary word.
+func ReplaceUserInText(text, user, pseudonym string) string {
+	if len(user) < minIDInText {
+		return text
+	}
+	return replaceWord(text, user, pseudonym)
 }
 
 func replaceWord(text, word, with string) string {

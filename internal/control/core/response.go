@@ -31,7 +31,11 @@ func (cl *Call) respond(status int, result any) error {
 
 // Reply answers with JSON. Only handlers of HandleRaw call it; the others return their response.
 func (cl *Call) Reply(status int, v any) error {
-	data, err := json.Marshal(v, json.Deterministic(true), json.FormatNilSliceAsNull(false), jsontext.AllowInvalidUTF8(true))
+	options := []json.Options{json.Deterministic(true), json.FormatNilSliceAsNull(false), jsontext.AllowInvalidUTF8(true)}
+	if p := cl.Pseudonymizer; p != nil && p.typed != nil {
+		options = append(options, json.WithMarshalers(json.MarshalToFunc(p.writeWarning)))
+	}
+	data, err := json.Marshal(v, options...)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,8 @@ type ListBody struct {
 	PseudonymKey string `json:"pseudonym_key,omitempty"` // if List.Pseudonyms: id of the key that gateways used when the first ones were added
 
 	UsersByOrg map[string]int64 `json:"users_by_org,omitempty"` // loaded from a search: how many of the users each organization has
+
+	HasPairs bool `json:"pairs,omitzero"` // some users are listed only for one organization
 }
 
 // ListRemovedBody removes a list.

@@ -114,6 +114,8 @@ func (b GatewayBody) Text() string {
 		return who + " has stopped reporting, so it may be serving requests without the latest corrections. Reconnect it, or make sure that it is shut down and delete it from the list of gateways"
 	case TroubleKeyFile:
 		return who + " uses an earlier API key for a provider, because the key_file is unusable or the provider rejects its key. Repair the file before a gateway restarts or the earlier key is revoked"
+	case TroubleHold:
+		return who + " has deleted records under a legal hold, because their disk space is used up. Raise gateway.record.disk and gateway.record.transcripts.disk"
 	case TroubleIssuer:
 		return who + " cannot get the keys of a token issuer, so it may refuse valid tokens and accept those of a withdrawn key. Check that it can reach the issuers in gateway.identity.jwt"
 	case TroubleDuplicate:

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/control/entry"
 	"andon/internal/lib/paged"
+	"andon/order"
 )
 
 // ServedRecently is how long a model counts as recently served after a gateway has stopped listing it.
@@ -24,6 +25,8 @@ type LostDisk struct{ Since, Until time.Time }
 
 // fleetHistory is what the ledger says about gateways and models that are gone.
 type fleetHistory struct {
+	SealsIDs bool // all gateways have once been able to open sealed IDs
+
 	Departures  paged.List[Departure] // oldest first
 	LastToLeave Departure             // the latest departure; zero if an operator has deleted that gateway
 	LostDisks   map[string]LostDisk   // by gateway
@@ -65,6 +68,20 @@ func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
 	s.noteFrozenModels(at)
 	s.Points[b.Name] = b
 	s.noteAbilities(b.Name, b.Abilities, at)
+	s.noteSealing()
+}
+
+// noteSealing sets SealsIDs once all gateways can open sealed IDs. An older gateway that joins later does not undo that.
+func (s *State) noteSealing() {
+	if s.Fleet.SealsIDs {
+		return
+	}
+	for _, gateway := range s.Points {
+		if gateway.Protocol < order.SealedIDsProtocol {
+			return
+		}
+	}
+	s.Fleet.SealsIDs = len(s.Points) > 0
 }
 
 // removeGateway takes a gateway off the list, if it is on it.
@@ -81,6 +98,7 @@ func (s *State) removeGateway(name string, at time.Time) {
 	s.noteFrozenModels(at)
 	delete(s.Points, name)
 	s.noteAbilities(name, entry.Abilities{}, at)
+	s.noteSealing()
 }
 
 func (h *fleetHistory) noteLostDisk(gateway string, at time.Time) {

@@ -77,8 +77,10 @@ func (holds LegalHolds) Find(x Deletable) *api.RecordHold {
 }
 
 // FindLegalHoldOnUser returns an active legal hold that protects what is known about an end user, or nil.
-// Without that data, nobody could tell whom the pseudonym in a held incident or snapshot stands for.
-func (s *State) FindLegalHoldOnUser(isUser func(name string) bool) *api.RecordHold {
+// Without that data, nobody could tell whom the pseudonym in a held incident or snapshot stands for. isUser
+// recognizes the user in scopes, and org is empty for the users of every organization.
+func (s *State) FindLegalHoldOnUser(org, pseudonym string, isUser func(name string) bool) *api.RecordHold {
+	mayBeOfOrg := func(orgs []string) bool { return org == "" || len(orgs) == 0 || slices.Contains(orgs, org) }
 	for _, h := range s.Retention.Holds {
 		if !h.ReleasedAt.IsZero() {
 			continue
@@ -92,14 +94,16 @@ func (s *State) FindLegalHoldOnUser(isUser func(name string) bool) *api.RecordHo
 		}
 		if root := s.Book().Root(h.Incident); root != nil {
 			for _, in := range s.Book().Family(root.ID) {
-				users = append(users, in.Subject.Users...)
+				if mayBeOfOrg(in.Subject.Orgs) {
+					users = append(users, in.Subject.Users...)
+				}
 				for _, link := range in.Corrections {
 					corrections = append(corrections, link.ID)
 				}
 			}
 		}
 		for _, id := range corrections {
-			if r := s.Correction(id); r != nil {
+			if r := s.Correction(id); r != nil && mayBeOfOrg(r.Scope.Orgs) {
 				users = append(users, r.Scope.Users...)
 			}
 		}
@@ -107,7 +111,7 @@ func (s *State) FindLegalHoldOnUser(isUser func(name string) bool) *api.RecordHo
 			return h
 		}
 	}
-	return s.findLegalHoldOnTranscripts(isUser)
+	return s.findLegalHoldOnTranscripts(org, pseudonym)
 }
 
 // ListSharingRecords returns the incidents whose timelines show the records of an incident: itself,

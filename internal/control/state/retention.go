@@ -204,7 +204,7 @@ func (r *retentionState) erase(s *State, x *api.RetentionErasure, it *entry.Eras
 	if x.Class == "evidence" {
 		r.Erased[it.Item] = x
 		r.Gone = append(r.Gone, it.SHA256)
-		s.eraseTranscripts(s.Evidence.Find(it.Item), "")
+		s.eraseTranscripts(s.Evidence.Find(it.Item), "", "")
 	} else if id, file, ok := strings.Cut(it.Item, "/"); ok && it.SHA256 != "" {
 		s.Book().Expired(id, file, x.Words(), metaOf(e))
 	}
@@ -236,7 +236,7 @@ func foldRedacted(s *State, e ledger.Entry, b entry.RedactedBody, _ *order.Order
 		done := &api.RetentionErasure{Class: "prompts", Keep: b.Keep, Basis: b.Basis, Version: b.Version, At: e.At.UTC(), Entry: e.Seq, Incident: b.Incident, Items: []string{b.ID}}
 		r.Redacted[b.ID] = done
 		r.Gone = append(r.Gone, b.Was)
-		s.eraseTranscripts(x, "")
+		s.eraseTranscripts(x, "", "")
 		x.SHA256, x.Size, x.Entry = b.SHA256, b.Size, e.Seq
 		s.Evidence.indexDocument(x, b.Was)
 		r.keep(done)

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -55,6 +57,24 @@ func (holds LegalHolds) FindOnRequests(since, until time.Time) *api.RecordHold {
 		}
 	}
 	return nil
+}
+
+// ListHeldPeriods returns the periods whose request records and transcripts gateways must not let expire, sorted.
+func (holds LegalHolds) ListHeldPeriods() (periods []order.HeldPeriod) {
+	for _, subject := range slices.Sorted(maps.Keys(holds.of)) {
+		if IsHeldAtGateways(subject) {
+			return []order.HeldPeriod{{}}
+		}
+		if first, last, isIncident := holds.state.FindHeldPeriod(subject); isIncident {
+			periods = append(periods, order.HeldPeriod{From: first, Until: last})
+		}
+	}
+	return periods
+}
+
+// IsHeldAtGateways reports whether a legal hold on a subject covers all that gateways have recorded.
+func IsHeldAtGateways(subject string) bool {
+	return subject == HoldOfEverything || subject == "requests" || subject == "prompts"
 }
 
 // FindHeldPeriod returns the period whose requests a legal hold on an incident protects: from the earliest time that

@@ -63,14 +63,14 @@ func foldUserErased(s *State, e ledger.Entry, b disclosure.Erased, _ *order.Orde
 	return func() {
 		erase()
 		for x := range s.Evidence.WithTranscripts() {
-			s.eraseTranscripts(x, b.User)
+			s.eraseTranscripts(x, b.Org, b.User)
 		}
 	}, nil
 }
 
 // eraseTranscripts marks the transcripts of a snapshot as erased: those of an end user or, if user is empty, all of
 // them under a retention rule. Package retention then deletes the files.
-func (s *State) eraseTranscripts(x *Evidence, user string) {
+func (s *State) eraseTranscripts(x *Evidence, org, user string) {
 	files := slices.Clone(x.Transcripts) // Views share the list.
 	for i := range files {
 		file := &files[i]
@@ -79,7 +79,7 @@ func (s *State) eraseTranscripts(x *Evidence, user string) {
 			continue
 		case user == "":
 			file.Erased = api.ErasedByRetention
-		case slices.Contains(file.Users, user):
+		case file.IsOf(org, user):
 			file.Erased = api.ErasedWithUser
 		default:
 			continue
@@ -90,10 +90,10 @@ func (s *State) eraseTranscripts(x *Evidence, user string) {
 }
 
 // findLegalHoldOnTranscripts returns an active legal hold on a snapshot that has a transcript of an end user, or nil.
-func (s *State) findLegalHoldOnTranscripts(isUser func(name string) bool) *api.RecordHold {
+func (s *State) findLegalHoldOnTranscripts(org, user string) *api.RecordHold {
 	holds := s.ActiveLegalHolds()
 	isOfUser := func(file api.EvidenceTranscript) bool {
-		return file.Erased == "" && slices.ContainsFunc(file.Users, isUser)
+		return file.Erased == "" && file.IsOf(org, user)
 	}
 	for x := range s.Evidence.WithTranscripts() {
 		if !slices.ContainsFunc(x.Transcripts, isOfUser) {

@@ -68,7 +68,7 @@ func TestErase_RemovesTheSessionAndKeepsTheTools(t *testing.T) {
 	c.ProviderID = NewProviderID([]byte("resp_1"))
 	c.Tools.Calls = []order.CalledTool{{Name: "bash", Matched: []string{"git"}}}
 	fill(r, []Call{c})
-	r.Erase(map[uint64]bool{names.Number("u-1"): true})
+	r.Erase(order.ErasedUsers{{User: names.Number("u-1")}: {}})
 	if got := r.Request(c.ID); got.Session != "" || got.ProviderID != "" || len(got.Tools) != 1 || got.Tools[0].Describe() != "bash (matched git)" {
 		t.Errorf("%+v", got)
 	}

@@ -7,9 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
+	"andon/order"
 )
 
 // archived is the file of a segment that has left memory. Its name says which time it covers, so
@@ -78,9 +81,22 @@ func (r *Recorder) pruneArchiveLocked(oldest int64) {
 	for _, a := range r.archive {
 		size += a.size
 	}
-	for len(r.archive) > 0 && (size > r.cfg.Disk || r.archive[0].last < oldest) {
-		r.removeFile(r.pathOf(r.archive[0]))
-		size, r.archive = size-r.archive[0].size, r.archive[1:]
+	isGone := func(a archived) bool {
+		first := time.Unix(0, a.first)
+		last := time.Unix(0, a.last)
+		needsRoom := size > r.cfg.Disk
+		if !needsRoom && (a.last >= oldest || r.cfg.Holds.Keeps(first, last)) {
+			return false
+		}
+		if needsRoom {
+			r.cfg.Holds.NoteEvicted(first, last)
+		}
+		r.removeFile(r.pathOf(a))
+		size -= a.size
+		return true
+	}
+	if len(r.archive) > 0 && (size > r.cfg.Disk || r.archive[0].last < oldest) {
+		r.archive = slicesx.Filter(r.archive, func(a archived) bool { return !isGone(a) }) // Readers share the old list.
 	}
 }
 
@@ -108,7 +124,7 @@ func (r *Recorder) decodeArchived(a archived, data []byte) (s *segment, whole bo
 
 // Erase removes everything that leads to these users from their calls, in memory and on disk:
 // pseudonyms, and the IDs of traces, responses and sessions. The calls still count.
-func (r *Recorder) Erase(users map[uint64]bool) {
+func (r *Recorder) Erase(users order.ErasedUsers) {
 	if r == nil {
 		return
 	}
@@ -139,9 +155,10 @@ func (r *Recorder) Erase(users map[uint64]bool) {
 }
 
 // erase reports whether the segment had calls of these users. It changes a copy, because views share the rows.
-func (s *segment) erase(users map[uint64]bool) bool {
+func (s *segment) erase(users order.ErasedUsers) bool {
 	theirs := func(x row) bool {
-		return slices.ContainsFunc(x.users[:], func(u uint64) bool { return u != 0 && users[u] })
+		org := s.profiles[x.profile].req.Org
+		return slices.ContainsFunc(x.users[:], func(u uint64) bool { return u != 0 && users.Has(org, u) })
 	}
 	if !slices.ContainsFunc(s.rows, theirs) {
 		return false

@@ -17,7 +17,7 @@ func TestDeclined_SurvivesAnErasureAndARestart(t *testing.T) {
 		r.Add(&Call{ID: id, At: noon, Name: "m", Status: 200, Session: "s-1", Declined: declined.NewKnown(verdict),
 			Request: correction.Request{Model: "m", Org: "acme", Users: []string{"u-1"}, Generates: true}})
 	}
-	r.Erase(map[uint64]bool{names.number("u-1"): true})
+	r.Erase(order.ErasedUsers{{User: names.number("u-1")}: {}})
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
 	r.Run(ctx)

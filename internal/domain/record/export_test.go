@@ -54,7 +54,7 @@ func TestExport_FromMemoryAndDisk(t *testing.T) {
 	restart()
 	expect("after a restart", noon, total, false)
 
-	r.Erase(map[uint64]bool{names.number("erased"): true})
+	r.Erase(order.ErasedUsers{{User: names.number("erased")}: {}})
 	expect("after an erasure", noon, total-6, false)
 	files, _ := filepath.Glob(filepath.Join(cfg.Dir, "*"))
 	for _, name := range files {

@@ -26,8 +26,9 @@ func (l *listed) Has(value string) bool {
 	if l.Dimension() != "users" || strings.HasPrefix(value, "~") {
 		return l.List.Has(value)
 	}
-	name, known := l.users.findName(parse(value))
-	return known && l.List.Has(name)
+	org, pseudonym := correction.SplitPair(value)
+	name, known := l.users.findName(parse(pseudonym))
+	return known && l.List.Has(correction.JoinPair(org, name))
 }
 
 func (l *listed) HasAddr(a netip.Addr) bool {

@@ -105,17 +105,9 @@ func (r *Recorder) newMatcher(q *order.MatchingAsk, context MatchingContext) (*m
 	}
 	m.out.Candidates = make([]order.CandidateCounts, len(q.Candidates))
 	for _, sender := range q.Senders {
-		m.senders[caller{org: sender.Org, user: parsePseudonym(sender.User)}] = true
+		m.senders[caller{org: sender.Org, user: order.ParsePseudonym(sender.User)}] = true
 	}
 	return m, nil
-}
-
-// parsePseudonym reads a pseudonym with its "~". It returns 0 for any other text.
-func parsePseudonym(user string) uint64 {
-	if user == "" {
-		return 0
-	}
-	return parse(user[1:])
 }
 
 // newJudge returns a worker that decides calls as a preview of one correction does.

@@ -31,6 +31,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/calledtools"
 	"andon/internal/domain/conduct"
+	"andon/internal/domain/legalhold"
 	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/spend"
 	"andon/internal/lib/queue"
@@ -53,6 +54,8 @@ type Config struct {
 
 	// ClassifyPrompts says which system prompts have a change, as far as that is known. It may be nil.
 	ClassifyPrompts func(*order.ChangeFilter) map[order.PromptHash]bool
+
+	Holds *legalhold.Holds // keep files beyond Keep; optional
 }
 
 // Limits and defaults of Config.

@@ -406,6 +406,7 @@ func (c *Call) Describe() order.RecordedRequest {
 		Model: c.Name, Version: q.Version, Org: q.Org, Key: q.Key, Outcome: order.Outcomes[kindOf(c.Outcome, len(c.Corrections) > 0)],
 		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output,
 		ProviderID: valid(string(providerID)), ServedVersion: valid(string(version)), Hook: valid(c.Hook), Trouble: c.Trouble}
+	d.IsStored = q.Features&correction.StoredConversations != 0
 	if c.Outcome == Fallback {
 		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
 	} else if c.ServedVersion != "" { // A pin has chosen another version.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"andon/internal/wire"
 	"andon/order"
@@ -52,6 +53,25 @@ const FlagsKeptByErasure uint8 = flagContinues | flagUnused
 
 // Began returns when the request began, in Unix ns.
 func (r *Row) Began() int64 { return r.Ended - int64(r.Took)*int64(tick) }
+
+// EraseRows erases users from the rows of the requests that had begun by the time of their erasure.
+func EraseRows(rows []Row, erased order.ErasedUsers) {
+	if len(erased) == 0 {
+		return
+	}
+	var reader RowReader
+	for i := range rows {
+		row := &rows[i]
+		var org string
+		if p, err := reader.findProfile(row.Profile); err == nil { // A row with an invalid profile is never stored.
+			org = p.req.Org
+		}
+		began := time.Unix(0, row.Began())
+		if slices.ContainsFunc(row.Users, func(user uint64) bool { return !began.After(erased.FindLast(org, user)) }) {
+			row.EraseUsers()
+		}
+	}
+}
 
 // EraseUsers removes what Recorder.Erase removes.
 func (r *Row) EraseUsers() {

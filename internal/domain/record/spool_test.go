@@ -124,7 +124,7 @@ func TestSpool_KeepsItsPlaceThroughAnErasure(t *testing.T) {
 	s.readBatch(spool)
 	before := len(s.rows)
 	erased := names.Number("u-1")
-	s.recorder.Erase(map[uint64]bool{erased: true})
+	s.recorder.Erase(order.ErasedUsers{{User: erased}: {}})
 	s.readBatch(spool)
 	s.expect("[1-2000]")
 	if slices.ContainsFunc(s.rows[before:], func(row Row) bool { return slices.Contains(row.Users, erased) }) {

@@ -139,13 +139,13 @@ func (b *Builder) Build(source *Source, before *Catalog) (*Catalog, error) {
 // addEndpoint adds an upstream. The first one that passes requests to its account gets those of its APIs.
 func (k *Catalog) addEndpoint(e *Endpoint) {
 	k.Endpoints[e.Name] = e
+	e.OwnAccount = k.newAccount(e)
 	if !e.PassesAccount {
 		return
 	}
 	for _, api := range wires.Names() {
 		if (e.Wire == api || e.Wire == "all") && k.Accounts[api] == nil {
-			account := settings.Model{Upstream: e.Name, OnStale: settings.Hold}
-			k.Accounts[api] = &Model{Model: account, Catalog: k, Endpoint: e, Wire: e.Wire, IsAccount: true}
+			k.Accounts[api] = e.OwnAccount
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/gateway/warning"
@@ -29,6 +30,8 @@ type Endpoint struct {
 	Credentials   upstream.Credentials // nil: it has no auth setting
 	AccountRules  upstream.Account     // what the operator, and not a caller, chooses there
 	PassesAccount bool                 // callers may use the routes that go to the provider's account, and not to a model
+	OwnAccount    *Model               // gets the requests that name no model
+	Hash          sealedid.Upstream    // names it in sealed IDs
 	Unreachable   warning.Recent       // set if the last attempt to connect to it has failed
 
 	key         *providerKey // nil: it has no API key
@@ -51,6 +54,7 @@ func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, prev
 	}
 	e := &Endpoint{
 		Upstream:    configured,
+		Hash:        sealedid.HashUpstream(configured.Name),
 		Credentials: source.Credentials[configured.Name],
 		authorities: source.Authorities[configured.Name],
 		isAzure:     isAzureHost(base.Hostname()),

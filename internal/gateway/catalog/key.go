@@ -3,10 +3,12 @@ package catalog
 import (
 	"errors"
 	"log/slog"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -108,17 +110,40 @@ func (e *Endpoint) AddKey(req *upstream.Outbound, key *Key, w wire.Wire, path st
 	}
 }
 
-// RedactKey removes the provider's current and former keys from a text.
-func (e *Endpoint) RedactKey(text string) string {
-	if e.key == nil {
-		return text
+// minSecret is the length of the shortest key that counts as a secret.
+const minSecret = 5
+
+// isSecret reports whether a key must be redacted. Servers without authentication are given words such as "EMPTY" or
+// "ollama", which also occur in ordinary messages.
+func isSecret(key string) bool {
+	const longestWord = 6
+	isWordOrNumber := strings.TrimFunc(key, unicode.IsLetter) == "" || strings.TrimFunc(key, unicode.IsDigit) == ""
+	return len(key) > longestWord || len(key) >= minSecret && !isWordOrNumber
+}
+
+// RedactKey removes the provider's current and former keys from a text, and some further secrets. It also finds them
+// as a URL or a JSON text escapes them.
+func (e *Endpoint) RedactKey(text string, further ...string) string {
+	var secrets []string
+	for _, key := range slices.Concat(e.ListKnownKeys(), further) {
+		if key = trimKey(key); isSecret(key) {
+			secrets = append(secrets, key, url.QueryEscape(key), strings.ReplaceAll(key, "/", `\/`))
+		}
 	}
-	keys := slices.Clone(e.ListKnownKeys())
-	slices.SortFunc(keys, func(a, b string) int { return len(b) - len(a) }) // One key can be a part of another.
-	for _, key := range keys {
-		text = strings.ReplaceAll(text, trimKey(key), "[redacted]")
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // One key can be a part of another.
+	for _, secret := range secrets {
+		text = strings.ReplaceAll(text, secret, "[redacted]")
 	}
 	return text
+}
+
+// MayQuoteKey reports whether RedactKey may change a text. It is fast enough for every header of a response.
+func (e *Endpoint) MayQuoteKey(text string, further []string) bool {
+	if len(text) < minSecret || e.key == nil && len(further) == 0 {
+		return false
+	}
+	isQuoted := func(key string) bool { return len(key) >= minSecret && strings.Contains(text, trimKey(key)) }
+	return strings.IndexByte(text, '%') >= 0 || slices.ContainsFunc(e.ListKnownKeys(), isQuoted) || slices.ContainsFunc(further, isQuoted)
 }
 
 // PollKeyFiles reads each key_file, and acts on what two polls in a row have found, because a single reading may have

@@ -44,6 +44,7 @@ type channel struct {
 	part  bool                // name may become that of a forbidden or an allowed tool
 
 	redactions redactions
+	last       *lastPart // nil: no event repeats its parts
 }
 
 // clear returns the offset up to which the text may be sent.

@@ -50,6 +50,7 @@ func (s *Stream) rewrite(e *waiting, event []byte) (rule int, kind wire.PieceKin
 			return r.redacted(), r.c.kind
 		}
 	}
+	s.lastRedaction = recs[0].redacted()
 	data, _ := s.data(event)
 	for _, r := range recs {
 		if r.signed.End > 0 {

@@ -3,12 +3,14 @@ package filter
 import (
 	"bytes"
 	"hash/maphash"
+	"slices"
 	"unicode/utf8"
 
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/internal/wire/sse"
 	"andon/internal/wire/toolcall"
+	"andon/internal/wire/wires"
 )
 
 // Stream filters one streamed answer. It is not safe for concurrent use.
@@ -29,6 +31,9 @@ type Stream struct {
 	lines   []byte // buffer for data of several lines
 	side    []byte // the last event without its data
 	text    []byte // buffer for texts that are redacted
+
+	tracksParts   bool // see repeats.go
+	lastRedaction int  // the rule by which an event was last redacted, or -1
 
 	redacted []string // see Redacted
 	out      []byte
@@ -71,6 +76,8 @@ type waiting struct {
 	size    int
 	recs    int
 	spelled bool // it has texts that would reveal what is redacted
+
+	hasTokenIDs bool // these may stand for the text of earlier events too
 }
 
 // rec is a piece of a text in a held event.
@@ -94,11 +101,13 @@ func (g *Guard) Stream(w wire.Wire, rt wire.Route) *Stream {
 
 func (s *Stream) set(g *Guard) {
 	s.g, s.bare, s.side = g, nil, nil
+	s.lastRedaction = -1
 	s.calls, s.callsFrom = toolcall.Reader{}, 0
 	if g == nil {
 		return
 	}
 	s.bare = make([]detect.Scanner, len(g.sets))
+	s.tracksParts = wires.RepeatsParts(s.rt) && slices.ContainsFunc(g.rules, func(r Rule) bool { return r.Action == Redact })
 	if len(g.judges) > 0 && s.seen == nil {
 		s.seed, s.seen = maphash.MakeSeed(), map[uint64]struct{}{}
 	}
@@ -183,8 +192,12 @@ func (s *Stream) take(data []byte) {
 			if rule, _ := s.g.denied(p, nil); rule >= 0 {
 				s.forbid(s.g.hit(rule, Tool, p.Kind), s.number)
 			}
+		case p.IsTokenIDs():
+			s.current.hasTokenIDs = true
 		case p.Whole():
-			s.bareText(p)
+			if !s.repeatPart(p) {
+				s.bareText(p)
+			}
 		default:
 			s.running(p)
 		}
@@ -228,6 +241,9 @@ func (s *Stream) running(p *wire.Piece) {
 	}
 	if p.Channel.Group&wire.Besides == 0 {
 		s.groups = append(s.groups, p.Channel.Group)
+	}
+	if s.tracksParts && !s.whole {
+		c.extendPart(c.total, p.Text)
 	}
 	s.feed(c, p)
 	if p.Kind != wire.PieceToolName || len(s.g.tools) == 0 {
@@ -360,119 +376,6 @@ func (s *Stream) forbid(h *Hit, event int64) {
 	}
 	if s.due == nil || event < s.stop {
 		s.due, s.stop = h, event
-	}
-}
-
-// release returns what may be sent. event is the current one, nil if there is none.
-func (s *Stream) release(event []byte) (out []byte, hit *Hit) {
-	if s.due != nil {
-		// The answer ends here, and all its texts with it.
-		for _, c := range s.channels {
-			if c.open {
-				s.pause(c)
-			}
-		}
-	}
-	for s.first < len(s.events) && s.may(&s.events[s.first]) {
-		e := &s.events[s.first]
-		s.emit(e, s.held[s.head:s.head+e.size])
-		s.head += e.size
-		s.first++
-	}
-	if s.first == len(s.events) {
-		s.events, s.first = s.events[:0], 0
-		s.held, s.head = s.held[:0], 0
-		if event != nil && s.may(&s.current) {
-			if len(s.out) == 0 && !s.redacts(&s.current) {
-				s.forget(&s.current)
-				s.tidy()
-				return event, nil
-			}
-			s.emit(&s.current, event)
-			event = nil
-		}
-	}
-	if event != nil && s.due == nil {
-		s.hold(event)
-	}
-	if s.due != nil {
-		s.hit = s.due
-		s.held, s.events, s.recs, s.channels, s.open, s.free = nil, nil, nil, nil, nil, nil
-		return s.out, s.hit
-	}
-	s.tidy()
-	return s.out, nil
-}
-
-// may reports whether an event may be sent.
-func (s *Stream) may(e *waiting) bool {
-	if s.due != nil && e.number >= s.stop || s.callsFrom > 0 && e.number >= s.callsFrom {
-		return false
-	}
-	judges := len(s.g.judges) > 0
-	for _, r := range s.recs[s.rec : s.rec+e.recs] {
-		if r.end > r.c.clear(judges) {
-			return false
-		}
-	}
-	return true
-}
-
-// emit adds an event to the output, redacted if necessary. If that is impossible, it records a
-// hit.
-func (s *Stream) emit(e *waiting, event []byte) {
-	if !s.redacts(e) {
-		s.out = s.appendEvent(s.out, event)
-	} else if rule, kind := s.rewrite(e, event); rule >= 0 {
-		s.forbid(s.g.hit(rule, Pattern, kind), e.number)
-		return
-	}
-	s.forget(e)
-}
-
-// forget removes the pieces of an event that was sent.
-func (s *Stream) forget(e *waiting) {
-	for _, r := range s.recs[s.rec : s.rec+e.recs] {
-		r.c.recs--
-		r.c.floor = r.end
-		r.c.redactions.dropBefore(r.end)
-	}
-	s.rec += e.recs
-	if s.rec == len(s.recs) {
-		s.recs, s.rec = s.recs[:0], 0
-	}
-}
-
-// hold holds the current event back.
-func (s *Stream) hold(event []byte) {
-	limit := maxHeld
-	if s.g.calls != nil || s.callsFrom > 0 {
-		limit = maxHeldForCalls
-	}
-	if len(s.held)-s.head+len(event) > limit && !s.whole {
-		s.forbid(s.g.hit(0, TooMuch, 0), 0)
-		return
-	}
-	// Remove what was sent from the buffers when it is the larger part.
-	if s.head > len(s.held)/2 && s.head > 1<<10 {
-		s.held, s.head = s.held[:copy(s.held, s.held[s.head:])], 0
-	}
-	if s.first > 16 && s.first > len(s.events)/2 {
-		s.events, s.first = s.events[:copy(s.events, s.events[s.first:])], 0
-	}
-	if s.rec > 16 && s.rec > len(s.recs)/2 {
-		s.recs, s.rec = s.recs[:copy(s.recs, s.recs[s.rec:])], 0
-	}
-	s.held = s.appendEvent(s.held, event)
-	s.events = append(s.events, s.current)
-}
-
-// tidy limits the memory of the stream.
-func (s *Stream) tidy() {
-	s.spare = nil // sweep may free it
-	s.sweep()
-	if cap(s.scratch) > roomy {
-		s.scratch = nil
 	}
 }
 

@@ -63,6 +63,7 @@ type Agent struct {
 	readiness      readiness
 	isHeard        atomic.Bool            // the last heartbeat got a valid answer
 	isControlOlder atomic.Bool            // the control plane's last answer had a lower protocol
+	keepsRawIDs    atomic.Bool            // from the last lease
 	isWithheld     atomic.Bool            // the last lease told this new pod not to serve yet
 	holdsEmergency atomic.Bool            // the gateway has an emergency order that the audit log lacks
 	detour         atomic.Pointer[string] // the address of the control plane whose API supplies the policy; nil: the bus does

@@ -156,6 +156,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	a.gateway.Retry(l.Retries)
 	a.noteOutages(l.Outages)
 	a.StoresRequests.Store(l.StoresRequests)
+	a.keepsRawIDs.Store(l.KeepsRawIDs)
 	a.failedOver.Store(len(beat.Failovers) > 0)
 	a.isWithheld.Store(l.Withheld != "")
 	switch {

@@ -21,3 +21,6 @@ func (a *Agent) noteProtocol(protocol int) error {
 	}
 	return nil
 }
+
+// MaySealIDs reports whether the other gateways can open sealed IDs, as far as this one knows.
+func (a *Agent) MaySealIDs() bool { return !a.keepsRawIDs.Load() && !a.isControlOlder.Load() }

@@ -109,7 +109,7 @@ func (w *Watcher) reportChanges() {
 // ask implements job.Ask.
 func (w *Watcher) ask(ctx context.Context, j *job.Job, method, path string) (int, job.Report, error) {
 	k := w.Gateway.Catalog()
-	status, report, err := Ask(ctx, k, j, method, path)
+	status, report, err := Ask(ctx, k, j, method, path, nil)
 	if method == http.MethodPost {
 		result := strconv.Itoa(status)
 		if err != nil {
@@ -132,8 +132,8 @@ func IdentifyAccount(e *catalog.Endpoint) string {
 	return hex.EncodeToString(sum[:2])
 }
 
-// Ask sends a request about a job to its provider, with the gateway's own credentials.
-func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path string) (status int, report job.Report, err error) {
+// Ask sends a request about a job to its provider, with the gateway's own credentials. body is JSON, or nil.
+func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path string, body []byte) (status int, report job.Report, err error) {
 	endpoint := k.Endpoints[j.Upstream]
 	if endpoint == nil {
 		return 0, report, errors.New("the job's upstream is no longer configured")
@@ -148,10 +148,10 @@ func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path strin
 	if endpoint.HasKey() {
 		key = endpoint.ChooseKey(nil)
 	}
-	status, data, err := fetch(ctx, endpoint, key, api, j, method, path)
+	status, data, err := fetch(ctx, endpoint, key, api, j, method, path, body)
 	if upstream.SaysKeyIsInvalid(status, data) {
 		if other, _ := key.NoteRejected(); other != nil {
-			status, data, err = fetch(ctx, endpoint, other, api, j, method, path)
+			status, data, err = fetch(ctx, endpoint, other, api, j, method, path, body)
 		}
 	}
 	if status/100 == 2 {
@@ -161,7 +161,7 @@ func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path strin
 }
 
 // fetch makes one attempt of Ask. key may be nil.
-func fetch(ctx context.Context, endpoint *catalog.Endpoint, key *catalog.Key, api wire.Wire, j *job.Job, method, path string) (status int, data []byte, err error) {
+func fetch(ctx context.Context, endpoint *catalog.Endpoint, key *catalog.Key, api wire.Wire, j *job.Job, method, path string, body []byte) (status int, data []byte, err error) {
 	req := upstream.NewOutbound()
 	defer req.Free()
 	req.Host = endpoint.Host
@@ -171,6 +171,10 @@ func fetch(ctx context.Context, endpoint *catalog.Endpoint, key *catalog.Key, ap
 	req.Query = endpoint.Host.Query(path, removeStreamOption(j.Query))
 	req.AddHeader("Accept", "application/json")
 	req.AddHeader("User-Agent", "andon-gateway")
+	if body != nil {
+		req.Body = body
+		req.AddHeader("Content-Type", "application/json")
+	}
 	traits := api.Traits()
 	if traits.VersionHeader != "" {
 		req.AddHeader(traits.VersionHeader, traits.Version)

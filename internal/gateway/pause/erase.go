@@ -6,15 +6,16 @@ import (
 	"andon/order"
 )
 
-// Erase drops the steps of the paused sessions of erased end users, who are given by their pseudonyms. The sessions
-// stay paused. The control plane learns of it, and tells the other gateways.
-func (t *Table) Erase(isErased func(user string) bool) {
+// Erase drops the steps of the paused sessions of erased end users. The sessions stay paused.
+// The control plane learns of it, and tells the other gateways.
+func (t *Table) Erase(users order.ErasedUsers) {
 	if t == nil {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, p := range t.byID {
+		isErased := func(user string) bool { return users.Has(p.Org, order.ParsePseudonym(user)) }
 		if p.steps != nil && slices.ContainsFunc(p.steps.Users, isErased) {
 			t.eraseStepsLocked(p)
 			t.Wake()

@@ -15,7 +15,7 @@ func (r *Responder) addRebuilt(ctx context.Context, answer *order.Transcript, id
 	for _, id := range ids {
 		if recorded, request := r.Transcripts.FindRequest(ctx, id); request != nil {
 			rebuilt := rebuildRequest(request, bytesLeft)
-			rebuilt.Origin = &order.RequestOrigin{At: request.At, Users: recorded.Users}
+			rebuilt.Origin = &order.RequestOrigin{At: request.At, Org: recorded.Org, Users: recorded.Users}
 			bytesLeft -= len(rebuilt.Body)
 			answer.Rebuilt = append(answer.Rebuilt, rebuilt)
 		}

@@ -117,8 +117,8 @@ type Gateway struct {
 	// successes in a row, Andon says that the provider is back. Only one gateway sends these requests.
 	RecoveryChecks string `yaml:"recovery_checks"`
 	// The secret that turns end users and IP addresses into pseudonyms. It must have at least 16 bytes
-	// and be the same on all gateways. By default, the control plane provides it, or it is derived from
-	// `control.token`.
+	// and be the same on all gateways. By default, the control plane provides a permanent key. Changing this setting
+	// unblocks the users who are blocked by pseudonym, and makes sealed IDs invalid.
 	PseudonymKey string `yaml:"pseudonym_key"`
 	// The providers and model servers to which the gateway forwards requests.
 	Upstreams []Upstream `yaml:"upstreams"`
@@ -252,6 +252,10 @@ type Upstream struct {
 	// files and batches: `pass` or `refuse`. By default, they may only if they use their own
 	// credentials there, since everything in a shared account is visible to all of its users.
 	Account string `yaml:"account"`
+	// Whether the IDs of stored responses and containers are sealed, so that they work only for the organization that
+	// got them. With `false`, callers get the provider's own IDs, and any caller who knows one
+	// can continue, fetch or delete that response.
+	SealIDs *bool `yaml:"seal_ids"`
 	// What happens to a request with a field that Andon does not know, while a clamp, a limit on
 	// output or total tokens, or a disabled feature applies to it: `pass` or `refuse`. Use
 	// `refuse` for a server whose own fields could override such a correction. The default is `pass`.

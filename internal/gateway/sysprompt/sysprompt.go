@@ -70,6 +70,7 @@ type prompt struct {
 	api    string
 	first  time.Time
 	charge int64    // bytes taken from room
+	org    string   // of users
 	users  []string // the end users of the request in which it was first seen
 
 	count atomic.Int64
@@ -89,7 +90,7 @@ func New(keep string, room *atomic.Int64) *Store {
 
 // Note counts the system prompts of a call, which are the given regions of its body. It runs
 // on the path of the request. users are the names of the request's end user.
-func (p *Store) Note(api string, body []byte, at []wire.Region, users ...string) {
+func (p *Store) Note(api string, body []byte, at []wire.Region, org string, users ...string) {
 	if p == nil || len(at) == 0 {
 		return
 	}
@@ -98,11 +99,11 @@ func (p *Store) Note(api string, body []byte, at []wire.Region, users ...string)
 		if r.Start < 0 || r.Start >= r.End || r.End > len(body) {
 			continue
 		}
-		p.one(api, body[r.Start:r.End], users, now)
+		p.one(api, body[r.Start:r.End], org, users, now)
 	}
 }
 
-func (p *Store) one(api string, text []byte, users []string, now time.Time) {
+func (p *Store) one(api string, text []byte, org string, users []string, now time.Time) {
 	p.seen.Add(1)
 	head := text
 	if len(text) > maxPromptText {
@@ -119,7 +120,7 @@ func (p *Store) one(api string, text []byte, users []string, now time.Time) {
 			p.unknown.Add(1)
 			return
 		}
-		x = p.addLocked(key, api, head, len(text), users, now)
+		x = p.addLocked(key, api, head, len(text), org, users, now)
 		p.mu.Unlock()
 		if x == nil {
 			p.unknown.Add(1)
@@ -134,7 +135,7 @@ func (p *Store) one(api string, text []byte, users []string, now time.Time) {
 
 // addLocked stores a new prompt. It returns nil if there were too many new ones in this
 // second.
-func (p *Store) addLocked(key uint64, api string, head []byte, size int, users []string, now time.Time) *prompt {
+func (p *Store) addLocked(key uint64, api string, head []byte, size int, org string, users []string, now time.Time) *prompt {
 	known := *p.known.Load()
 	if x := known[key]; x != nil { // another call was first
 		return x
@@ -155,7 +156,7 @@ func (p *Store) addLocked(key uint64, api string, head []byte, size int, users [
 		p.evicted.Add(1)
 	}
 	sum := sha256.Sum256(head)
-	x := &prompt{sum: hex.EncodeToString(sum[:]), bytes: size, api: api, first: now.UTC()}
+	x := &prompt{sum: hex.EncodeToString(sum[:]), bytes: size, api: api, org: strings.Clone(org), first: now.UTC()}
 	for _, user := range users {
 		x.users = append(x.users, strings.Clone(user)) // The name may point into the request's buffer.
 	}
@@ -198,7 +199,7 @@ func (p *Store) oldest(known map[uint64]*prompt, now int64) uint64 {
 
 // Erase deletes the prompts that an erased end user was the first to send, so that no later snapshot has them. A prompt
 // that others use too is stored again with their next request.
-func (p *Store) Erase(isErased func(user string) bool) {
+func (p *Store) Erase(isErased func(org, user string) bool) {
 	if p == nil {
 		return
 	}
@@ -206,7 +207,7 @@ func (p *Store) Erase(isErased func(user string) bool) {
 	defer p.mu.Unlock()
 	next := maps.Clone(*p.known.Load())
 	for key, x := range next {
-		if slices.ContainsFunc(x.users, isErased) {
+		if slices.ContainsFunc(x.users, func(user string) bool { return isErased(x.org, user) }) {
 			p.room.Add(x.charge)
 			delete(next, key)
 		}
@@ -229,6 +230,7 @@ func (p *Store) Report(model string, room *int, pseudonymize func(users []string
 			First: x.first, Last: time.Unix(x.last.Load(), 0).UTC(), Text: string(x.text), Why: x.why}
 		if pseudonymize != nil {
 			v.Users = new(pseudonymize(x.users))
+			v.Org = x.org
 		}
 		for _, name := range sensitive.Names {
 			if detect.Builtin(name).FindCategories(escapedSpace.ReplaceAll(x.text, []byte("\n"))) != nil {

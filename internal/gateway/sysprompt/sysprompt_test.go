@@ -23,8 +23,8 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	p := New(Texts, &room)
 	used := []byte(`{"role":"system","content":"the one that is used"}`)
 	all := []wire.Region{{End: len(used)}}
-	p.Note("openai.chat", used, all)
-	p.Note("openai.chat", used, all)
+	p.Note("openai.chat", used, all, "acme")
+	p.Note("openai.chat", used, all, "acme")
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
@@ -35,7 +35,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 			body := make([]byte, 0, 4096)
 			for i := range each {
 				body = fmt.Appendf(body[:0], `{"role":"system","content":"%d %d"}`, w, i)
-				p.Note("openai.chat", body, []wire.Region{{End: len(body)}})
+				p.Note("openai.chat", body, []wire.Region{{End: len(body)}}, "acme")
 			}
 		})
 	}
@@ -58,7 +58,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	big := make([]byte, maxPromptText+1)
 	for i := range 10 * maxPrompts {
 		copy(big, fmt.Sprint(i, "-"))
-		p.one("openai.chat", big, nil, now.Add(time.Duration(i)*time.Second))
+		p.one("openai.chat", big, "acme", nil, now.Add(time.Duration(i)*time.Second))
 	}
 	if left := room.Load(); left < MaxBytes-maxPrompts*maxPromptText {
 		t.Errorf("%d bytes are taken", MaxBytes-left)
@@ -80,7 +80,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	if whole > 1<<20 || cut == 0 || budget < 0 {
 		t.Errorf("%d bytes of texts, %d are cut", whole, cut)
 	}
-	if n := testx.AllocsPerRun(t, 1000, func() { p.Note("openai.chat", used, all) }); n != 0 {
+	if n := testx.AllocsPerRun(t, 1000, func() { p.Note("openai.chat", used, all, "acme") }); n != 0 {
 		t.Errorf("a known prompt costs %v allocations", n)
 	}
 }
@@ -90,8 +90,8 @@ func TestSystemPromptsWithoutRoom(t *testing.T) {
 	var room atomic.Int64
 	room.Store(10)
 	p := New(Texts, &room)
-	p.one("a", []byte("123456789"), nil, time.Now())
-	p.one("a", []byte("12"), nil, time.Now())
+	p.one("a", []byte("123456789"), "acme", nil, time.Now())
+	p.one("a", []byte("12"), "acme", nil, time.Now())
 	budget := 1 << 20
 	r := p.Report("m", &budget, nil)
 	texts := 0
@@ -117,7 +117,7 @@ func BenchmarkSystemPrompt(b *testing.B) {
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
-			p.Note("openai.chat", body, at)
+			p.Note("openai.chat", body, at, "acme")
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestReport_OmitsSensitiveTexts(t *testing.T) {
 		var room atomic.Int64
 		room.Store(1 << 20)
 		p := New("texts", &room)
-		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), nil, time.Now())
+		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), "acme", nil, time.Now())
 		if got := p.Report("m", new(1<<20), nil).Prompts[0]; got.Text != "" || !strings.Contains(got.Why, name) {
 			t.Errorf("%+v", got)
 		}

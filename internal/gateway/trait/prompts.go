@@ -139,14 +139,14 @@ func (log *promptLog) deleteBefore(before int64) {
 	}
 }
 
-// eraseUsers deletes the prompts of some users.
-func (log *promptLog) eraseUsers(users map[uint64]bool) {
+// deletePrompts deletes some prompts.
+func (log *promptLog) deletePrompts(isGone func(*prompt) bool) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	for _, seg := range log.segments {
 		kept := make([]byte, 0, len(seg.data))
 		for p := range decodePrompts(seg.data) {
-			if !users[p.user] {
+			if !isGone(p) {
 				kept = append(p.appendHeader(kept, p.countMarks()), p.marks...)
 			}
 		}

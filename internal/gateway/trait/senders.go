@@ -135,10 +135,10 @@ func (s *Store) restoreSenders() {
 }
 
 // eraseSenders deletes the entries of some users.
-func (s *Store) eraseSenders(users map[uint64]bool) {
+func (s *Store) eraseSenders(users order.ErasedUsers) {
 	s.drainMu.Lock()
 	defer s.drainMu.Unlock()
-	s.senders.entries = slices.DeleteFunc(s.senders.entries, func(e sender) bool { return users[e.user] })
+	s.senders.entries = slices.DeleteFunc(s.senders.entries, func(e sender) bool { return users.Has(e.org, e.user) })
 }
 
 // hasUndeliveredSenders reports whether the control plane counts campaigns and lacks some entries.

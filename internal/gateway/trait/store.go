@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/legalhold"
 	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/record"
 	"andon/internal/lib/mark"
@@ -46,6 +47,7 @@ type Config struct {
 	Pseudonyms  *record.Pseudonyms
 	Log         *slog.Logger
 	Now         func() time.Time
+	Holds       *legalhold.Holds // Holds gets the legal holds from the terms, and may be nil.
 
 	// Recorded returns the request with an ID, or nil if the gateway does not know it.
 	Recorded func(id string) *order.RecordedRequest
@@ -55,7 +57,7 @@ type Config struct {
 
 	// Erase removes users from the request history. It is called before their erasure counts as complete, and may be
 	// nil.
-	Erase func(users map[uint64]bool)
+	Erase func(users order.ErasedUsers)
 }
 
 // Call is a request that has ended. The values that it refers to must not be changed afterwards.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/internal/domain/monitoring/likeness"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -223,10 +224,14 @@ func indexWhole(prompts []order.Marks) map[string]bool {
 // Name returns the name behind a pseudonym, if the store has it.
 func (s *Store) Name(q *order.NameAsk) *order.Name {
 	out := &order.Name{}
-	if s == nil || q.User == "" {
+	if s == nil {
 		return out
 	}
 	s.drainQueue()
+	if q.User == "" {
+		out.OrgsByUser = s.listOrgs(q.Users)
+		return out
+	}
 	user := s.resolveUser(q.User)
 	s.eachCaller(func(c *caller) {
 		if c.user != user {
@@ -244,4 +249,20 @@ func (s *Store) Name(q *order.NameAsk) *order.Name {
 		}
 	})
 	return out
+}
+
+// listOrgs returns the organizations for which each of some users has sent requests.
+func (s *Store) listOrgs(users []string) map[string][]string {
+	asked := map[uint64]string{}
+	for _, user := range users {
+		asked[s.resolveUser(user)] = user
+	}
+	orgs := map[string][]string{}
+	s.eachCaller(func(c *caller) {
+		user := asked[c.user]
+		if user != "" && c.org != "" && len(orgs[user]) < order.MaxLikeSubjects {
+			orgs[user] = slicesx.AppendUnique(orgs[user], c.org)
+		}
+	})
+	return orgs
 }

@@ -133,13 +133,13 @@ func (s *Store) Apply(got *order.TraitTerms) {
 	// afterwards. The list only grows, because a restored control plane may lack an erasure and then repeat it.
 	next.Erased = slices.Clip(next.Erased)
 	done := map[order.ErasedUser]bool{}
-	users := map[uint64]bool{}
+	users := order.ErasedUsers{}
 	for _, e := range next.Erased {
-		done[order.ErasedUser{User: e.User, At: e.At.UTC()}] = true
+		done[order.ErasedUser{User: e.User, Org: e.Org, At: e.At.UTC()}] = true
 	}
 	for _, e := range got.Erased {
-		if e.User != "" && !done[order.ErasedUser{User: e.User, At: e.At.UTC()}] {
-			users[s.resolveUser(e.User)] = true
+		if e.User != "" && !done[order.ErasedUser{User: e.User, Org: e.Org, At: e.At.UTC()}] {
+			users[order.OrgUser{Org: e.Org, User: s.resolveUser(e.User)}] = e.At
 			next.Erased = append(next.Erased, e)
 		}
 	}
@@ -155,6 +155,10 @@ func (s *Store) Apply(got *order.TraitTerms) {
 		secrets = append(secrets, got.MarkKey)
 	}
 	next.Version = got.Version
+	if err := s.cfg.Holds.Replace(got.Held); err != nil {
+		s.cfg.Log.Error("cannot store the legal holds; will retry", "error", err)
+		next.Version = ""
+	}
 	next.Keep = got.Keep
 	s.terms.Store(next.withSecrets(secrets))
 	s.disk.termsDirty = true
@@ -163,22 +167,34 @@ func (s *Store) Apply(got *order.TraitTerms) {
 	s.writeFilesLocked()
 }
 
-func (s *Store) eraseUsers(users map[uint64]bool) {
+func (s *Store) eraseUsers(erased order.ErasedUsers) {
+	users := order.ErasedUsers{}  // with the organizations as this store has them
+	isErased := map[uint64]bool{} // in any organization
+	for whom, at := range erased {
+		users[order.OrgUser{Org: truncateName(whom.Org), User: whom.User}] = at
+		isErased[whom.User] = true
+	}
 	s.drainQueue()
-	s.prompts.eraseUsers(users)
 	s.eraseSenders(users)
+	isNamesake := map[uint64]bool{}
 	s.eachShard(func(sh *shard) {
 		for _, c := range sh.callers {
-			if users[c.user] {
+			switch {
+			case users.Has(c.org, c.user):
 				sh.removeCaller(c)
+			case isErased[c.user]:
+				isNamesake[c.id] = true
 			}
 		}
 	})
+	// A prompt does not name its organization, so it stays only if its caller is known to be somebody else.
+	s.prompts.deletePrompts(func(p *prompt) bool { return isErased[p.user] && !isNamesake[p.caller] })
 }
 
 // deleteExpired deletes the data that is too old, and the keys that no prompt needs any more. s.disk.mu must be held.
 func (s *Store) deleteExpired() {
 	traits, prompts := s.computeCutoffs()
+	traits = s.cfg.Holds.LimitCutoff(time.UnixMilli(traits)).UnixMilli() // The names say whom the held records are about.
 	s.eachShard(func(sh *shard) { sh.deleteBefore(traits) })
 	s.drainMu.Lock() // The lock ensures that no prompt is being fingerprinted with a key that is deleted.
 	defer s.drainMu.Unlock()

@@ -25,16 +25,21 @@ const (
 type identity struct {
 	ID    string
 	Began time.Time // zero if the folder is older than this file
+
+	KeepSeconds int64 // Config.Keep, which still applies when recording is turned off
 }
 
 // readIdentity reads the store's identity, or creates one. Call it before anything else creates the folder.
 func (s *Store) readIdentity() {
 	err := durable.ReadJSON(filepath.Join(s.cfg.Dir, identityFile), &s.identity)
+	keep := int64(s.cfg.Keep.Seconds())
 	if err == nil && s.identity.ID != "" {
-		s.isIdentitySaved.Store(true)
+		s.isIdentitySaved.Store(s.identity.KeepSeconds == keep)
+		s.identity.KeepSeconds = keep
+		s.saveIdentity()
 		return
 	}
-	s.identity = identity{ID: rand.Text()}
+	s.identity = identity{ID: rand.Text(), KeepSeconds: keep}
 	_, err = os.Stat(s.cfg.Dir)
 	if errors.Is(err, os.ErrNotExist) {
 		s.identity.Began = s.opened.UTC()

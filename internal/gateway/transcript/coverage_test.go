@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/order"
 )
 
 // stopCleanly does what a gateway does when it shuts down.
@@ -56,7 +58,7 @@ func TestCoverage_NamesEveryConditionAndErasureOfThePeriod(t *testing.T) {
 		r.restart()
 	}
 	r.record(Origin{Session: "s", Users: []uint64{7}}, ask("hello"))
-	r.Erase(map[uint64]bool{7: true})
+	r.Erase(order.ErasedUsers{{User: 7}: {}})
 	r.restart()
 	got := r.Coverage(time.Time{})
 	if !slices.Equal(got.Conditions, []string{`org == "acme"`, `org == "globex"`}) || !got.HasErasures || len(r.Gaps(time.Time{})) > 0 {

@@ -2,7 +2,6 @@ package transcript
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"andon/internal/lib/durable"
+	"andon/order"
 )
 
 const (
@@ -57,7 +57,10 @@ func (s *Store) chooseOld() map[*segment]bool {
 	for _, g := range candidates {
 		left := int64(len(candidates) - len(chosen))
 		needsRoom := isFull && (exceeds(bytes, s.cfg.Disk, refill) || exceeds(left, maxSegments, refill))
-		hasExpired := s.measureAge(g.last, g.written) > s.cfg.Keep
+		hasExpired := s.measureAge(g.last, g.written) > s.cfg.Keep && !s.cfg.Holds.Keeps(time.Unix(0, g.Began), g.last)
+		if needsRoom {
+			s.cfg.Holds.NoteEvicted(time.Unix(0, g.Began), g.last)
+		}
 		if hasExpired {
 			s.loss.advance(&s.loss.ExpiredUntil, g.last)
 		}
@@ -115,13 +118,16 @@ func (s *Store) checkFreeSpace() {
 }
 
 // An erasure is noted in a file until every segment has been checked. So it also reaches the segments that cannot be
-// read yet, because recording is off or the key is wrong.
+// read yet and name no owner.
 
 // erasure asks to delete a user's sessions among the segments before a number.
-type erasure struct{ user, before uint64 }
+type erasure struct {
+	order.OrgUser
+	before uint64
+}
 
-// Erase deletes the sessions of users, who are given by their pseudonyms.
-func (s *Store) Erase(users map[uint64]bool) {
+// Erase deletes the sessions of users.
+func (s *Store) Erase(users order.ErasedUsers) {
 	s.load()
 	s.Flush()
 	s.work.Lock()
@@ -130,25 +136,13 @@ func (s *Store) Erase(users map[uint64]bool) {
 	s.eraseNoted(listErasures(users, before))
 }
 
-// EraseLater makes the store in a folder delete the sessions of users when it is next opened.
-func EraseLater(dir string, users map[uint64]bool) error {
-	folders, err := listFolders(dir)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return writeErasures(dir, append(readErasures(dir), listErasures(users, findFreeNumber(dir, folders))...))
-}
-
 // HasSessions reports whether the store in a folder has any files of sessions.
 func HasSessions(dir string) bool {
 	folders, _ := listFolders(dir) // A folder that cannot be read has none to report.
 	return len(folders) > 0
 }
 
-func listErasures(users map[uint64]bool, before uint64) (list []erasure) {
+func listErasures(users order.ErasedUsers, before uint64) (list []erasure) {
 	for user := range users {
 		list = append(list, erasure{user, before})
 	}
@@ -161,21 +155,28 @@ func (s *Store) eraseNoted(further []erasure) {
 	if len(list) == 0 {
 		return
 	}
-	before := map[uint64]uint64{}
+	before := map[order.OrgUser]uint64{}
 	for _, e := range list {
-		before[e.user] = max(before[e.user], e.before)
+		before[e.OrgUser] = max(before[e.OrgUser], e.before)
 	}
 	var isComplete bool
 	chosen := s.detach(func() map[*segment]bool {
 		isComplete = !s.loss.isUnlisted
+		sessions := map[sessionName]bool{}
+		for _, g := range s.index.segments {
+			isComplete = isComplete && (g.fault == nil || g.hasOwner)
+			isErased := func(user uint64) bool {
+				return g.number < max(before[order.OrgUser{User: user}], before[order.OrgUser{Org: g.Org, User: user}])
+			}
+			if slices.ContainsFunc(g.Users, isErased) {
+				sessions[g.name()] = true
+			}
+		}
 		chosen := map[*segment]bool{}
 		for _, g := range s.index.segments {
-			isComplete = isComplete && g.fault == nil
-			if !chosen[g] && slices.ContainsFunc(g.Users, func(user uint64) bool { return g.number < before[user] }) {
-				for _, part := range s.index.sessions[g.name()] { // Requests that name no user may repeat the user's text.
-					chosen[part] = true
-					s.loss.advance(&s.loss.ErasedUntil, part.last)
-				}
+			if sessions[g.name()] { // Requests that name no user may repeat the user's text.
+				chosen[g] = true
+				s.loss.advance(&s.loss.ErasedUntil, g.last)
 			}
 		}
 		return chosen
@@ -193,7 +194,8 @@ func readErasures(dir string) (list []erasure) {
 	data, _ := os.ReadFile(filepath.Join(dir, erasuresFile)) // It rarely exists.
 	for line := range strings.Lines(string(data)) {
 		var e erasure
-		if _, err := fmt.Sscanf(line, "%x %d", &e.user, &e.before); err == nil {
+		fields, _ := fmt.Sscanf(line, "%x %d %q", &e.User, &e.before, &e.Org) // Earlier releases wrote no organization.
+		if fields >= 2 {
 			list = append(list, e)
 		}
 	}
@@ -203,7 +205,7 @@ func readErasures(dir string) (list []erasure) {
 func writeErasures(dir string, list []erasure) error {
 	var data []byte
 	for _, e := range list {
-		data = fmt.Appendf(data, "%x %d\n", e.user, e.before)
+		data = fmt.Appendf(data, "%x %d %q\n", e.User, e.before, e.Org)
 	}
 	return durable.WriteFile(filepath.Join(dir, erasuresFile), data, 0o600)
 }

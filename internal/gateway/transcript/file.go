@@ -15,15 +15,22 @@ import (
 	"strconv"
 )
 
-// A segment's file has a magic string, the segment's wrapped key, and frames. A frame is a length and that many
-// encrypted bytes, with its offset as the nonce. The first frame has the header, and the others have compressed records.
+// A segment's file has a magic string, the segment's wrapped key, its owner, and frames. A frame is a length and that
+// many encrypted bytes, with its offset as the nonce. The first frame has the header, and the others have compressed
+// records.
+//
+// The owner repeats the header's organization, session and users. It is encrypted with Config.OwnerSecret, so that an
+// erasure finds a user's files also while the key for transcripts is missing.
 
 const (
-	magic         = "andon-t1"
-	keySize       = 32
-	keyEnd        = len(magic) + 12 + keySize + 16 // with the nonce and the tag
-	maxFrameBytes = 1 << 30
-	filesInFolder = 4096
+	magic          = "andon-t2"
+	ownerlessMagic = "andon-t1" // Release 0.7 and earlier wrote no owner.
+	keyLabel       = "andon-t1"
+	maxOwnerBytes  = 1 << 20
+	keySize        = 32
+	keyEnd         = len(magic) + 12 + keySize + 16 // with the nonce and the tag
+	maxFrameBytes  = 1 << 30
+	filesInFolder  = 4096
 )
 
 // header says whose requests a segment has.
@@ -61,8 +68,55 @@ func (s *Store) beginFile(h *header) (cipher.AEAD, []byte) {
 	rand.Read(key)
 	aead := newSegmentCipher(key)
 	content, _ := json.Marshal(h, allowInvalidText) // It has only strings and numbers.
-	data := append([]byte(magic), s.keys.Encrypt(key, magic)...)
-	return aead, appendFrame(data, aead, int64(keyEnd), content)
+	owner, _ := json.Marshal(Origin{Org: h.Org, Session: h.Session, Users: h.Users}, allowInvalidText)
+	owner = s.ownerKeys.Encrypt(owner, magic)
+	data := append([]byte(magic), s.keys.Encrypt(key, keyLabel)...)
+	data = binary.LittleEndian.AppendUint32(data, uint32(len(owner)))
+	data = append(data, owner...)
+	return aead, appendFrame(data, aead, int64(len(data)), content)
+}
+
+// fileStart is what precedes the frames of a file. Its parts are still encrypted.
+type fileStart struct {
+	key, owner []byte
+	size       int64
+}
+
+func readStart(in io.Reader) (fileStart, error) {
+	fixed := make([]byte, keyEnd)
+	if _, err := io.ReadFull(in, fixed); err != nil {
+		return fileStart{}, errDamaged
+	}
+	start := fileStart{key: fixed[len(magic):], size: int64(keyEnd)}
+	version := string(fixed[:len(magic)])
+	if version == ownerlessMagic {
+		return start, nil
+	}
+	var length uint32
+	err := binary.Read(in, binary.LittleEndian, &length)
+	if err != nil || version != magic || length > maxOwnerBytes {
+		return fileStart{}, errDamaged
+	}
+	start.owner = make([]byte, length)
+	start.size += 4 + int64(length)
+	if _, err := io.ReadFull(in, start.owner); err != nil {
+		return fileStart{}, errDamaged
+	}
+	return start, nil
+}
+
+// readOwner returns whose requests a file has, and reports whether the file says so.
+func (s *Store) readOwner(file io.Reader) (owner Origin, isKnown bool) {
+	start, err := readStart(file)
+	if err != nil {
+		return owner, false
+	}
+	content, err := s.ownerKeys.Decrypt(start.owner, magic)
+	if err != nil {
+		return owner, false
+	}
+	err = json.Unmarshal(content, &owner, allowInvalidText)
+	return owner, err == nil
 }
 
 // frameReader reads the frames of one file.
@@ -76,16 +130,15 @@ type frameReader struct {
 // readHeader begins to read the first size bytes of a segment's file.
 func (s *Store) readHeader(file io.Reader, size int64) (*frameReader, *header, error) {
 	in := bufio.NewReader(file)
-	start := make([]byte, keyEnd)
-	_, err := io.ReadFull(in, start)
-	if err != nil || string(start[:len(magic)]) != magic {
-		return nil, nil, errDamaged
-	}
-	key, err := s.keys.Decrypt(start[len(magic):], magic)
+	start, err := readStart(in)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := &frameReader{in: in, aead: newSegmentCipher(key), offset: int64(keyEnd), size: size}
+	key, err := s.keys.Decrypt(start.key, keyLabel)
+	if err != nil {
+		return nil, nil, err
+	}
+	r := &frameReader{in: in, aead: newSegmentCipher(key), offset: start.size, size: size}
 	content, err := r.next()
 	h := new(header)
 	if err != nil || json.Unmarshal(content, h, allowInvalidText) != nil {

@@ -18,6 +18,7 @@ import (
 	"andon/internal/lib/sensitive"
 	"andon/internal/wire/scan"
 	"andon/internal/wire/step"
+	"andon/order"
 )
 
 // A damaged file yields only frames that were written, in their order, and the damage is reported.
@@ -187,7 +188,7 @@ func FuzzErasures(f *testing.F) {
 		if err := os.WriteFile(filepath.Join(dir, erasuresFile), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if list := readErasures(dir); !slices.Contains(list, erasure{user, before}) {
+		if list := readErasures(dir); !slices.Contains(list, erasure{order.OrgUser{User: user}, before}) {
 			t.Fatalf("%q has the erasures %v", data, list)
 		}
 	})

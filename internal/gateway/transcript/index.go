@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"slices"
@@ -32,6 +33,7 @@ type segment struct {
 	header
 	number     uint64
 	fault      error // why its header cannot be read; nil if it can
+	hasOwner   bool  // its Org, Session and Users are known despite the fault
 	size       int64
 	last       time.Time     // of its last write
 	written    time.Duration // the uptime then; 0 for a segment of an earlier process
@@ -152,7 +154,7 @@ func (s *Store) load() {
 		s.mu.Unlock()
 		s.eraseNoted(nil)
 		s.isLoaded.Store(true)
-		if gaps := s.describeUnreadable(time.Time{}); len(gaps) > 0 {
+		if gaps := s.describeUnreadable(time.Time{}); len(gaps) > 0 && s.cfg.Key != nil {
 			s.cfg.Log.Error("cannot read some stored transcripts", "cause", strings.Join(gaps, " "))
 		}
 	})
@@ -189,6 +191,8 @@ func (s *Store) loadSegment(number uint64) *segment {
 	g.fault = err
 	if err == nil {
 		g.header = *h
+	} else {
+		g.Origin, g.hasOwner = s.readOwner(io.NewSectionReader(file, 0, g.size))
 	}
 	return g
 }

@@ -14,14 +14,22 @@
 package transcript
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"andon/internal/domain/legalhold"
+	"andon/internal/lib/durable"
+	"andon/internal/lib/timex"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -45,6 +53,9 @@ type Config struct {
 	Boot string        // the prefix of this process's request IDs
 	Log  *slog.Logger
 
+	OwnerSecret []byte           // a secret that the gateway always has, from which the key for the owners of files derives
+	Holds       *legalhold.Holds // keep segments beyond Keep; optional
+
 	FormerKeys [][]byte // with which older segments may be wrapped
 	When       string   // the condition by which the caller selects requests, so that searches can name it
 
@@ -55,9 +66,10 @@ type Config struct {
 
 // Store is the transcripts of one gateway. It is safe for concurrent use. A nil Store has no sessions.
 type Store struct {
-	cfg    Config
-	keys   *Keys
-	opened time.Time
+	cfg       Config
+	keys      *Keys
+	ownerKeys *Keys
+	opened    time.Time
 
 	identity        identity
 	isIdentitySaved atomic.Bool
@@ -91,6 +103,43 @@ func Open(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot use the keys for transcripts: %w", err)
 	}
+	s, err := newStore(cfg, keys)
+	if err != nil {
+		return nil, err
+	}
+	s.readIdentity()
+	s.readLosses()
+	s.detectCrash()
+	s.detectUnsaved()
+	s.findFolders()
+	return s, nil
+}
+
+// maxKeep is the longest time for which a configuration can keep transcripts.
+const maxKeep = 8760 * time.Hour
+
+// OpenForDeletion prepares the store of a gateway that no longer records, and so has no key. It can only Erase and
+// Expire. Segments stay as long as when they were recorded, or for maxKeep if that time is unknown.
+func OpenForDeletion(cfg Config) (*Store, error) {
+	var stored identity
+	durable.ReadJSON(filepath.Join(cfg.Dir, identityFile), &stored) // Without it, the time is unknown.
+	cfg.Keep = cmp.Or(time.Duration(stored.KeepSeconds)*time.Second, maxKeep)
+	cfg.Key = nil
+	cfg.Disk = math.MaxInt64
+	s, err := newStore(cfg, new(Keys))
+	if err != nil {
+		return nil, err
+	}
+	s.findFolders()
+	return s, nil
+}
+
+func newStore(cfg Config, keys *Keys) (*Store, error) {
+	ownerKey := sha256.Sum256(append([]byte("andon transcript owners\x00"), cfg.OwnerSecret...))
+	ownerKeys, err := NewKeys(ownerKey[:])
+	if err != nil {
+		return nil, err
+	}
 	started := time.Now()
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -98,26 +147,27 @@ func Open(cfg Config) (*Store, error) {
 	if cfg.Uptime == nil {
 		cfg.Uptime = func() time.Duration { return time.Since(started) }
 	}
-	s := &Store{
+	return &Store{
 		cfg:         cfg,
 		keys:        keys,
+		ownerKeys:   ownerKeys,
 		opened:      cfg.Now().Round(0),
 		queue:       make(chan *queued, maxQueueRecords),
 		wake:        make(chan struct{}, 1),
 		dropped:     make(chan drop, maxDrops),
 		dropCounter: newDropCounter(),
 		index:       index{sessions: map[sessionName][]*segment{}},
-	}
-	s.readIdentity()
-	s.readLosses()
-	s.detectCrash()
-	s.detectUnsaved()
-	s.folders, err = listFolders(cfg.Dir)
+	}, nil
+}
+
+// findFolders lists the folders of earlier processes, and prepares a writer that begins a new one.
+func (s *Store) findFolders() {
+	folders, err := listFolders(s.cfg.Dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // The gateway has to enforce its policy anyway.
 		s.noteUnlisted(err)
 	}
-	s.writer = newWriter(s, findFreeNumber(cfg.Dir, s.folders))
-	return s, nil
+	s.folders = folders
+	s.writer = newWriter(s, findFreeNumber(s.cfg.Dir, folders))
 }
 
 // Register adds the store's metrics to a registry.
@@ -166,6 +216,14 @@ func (s *Store) Tidy(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
+	}
+}
+
+// Expire is Tidy for a store from OpenForDeletion.
+func (s *Store) Expire(ctx context.Context) {
+	s.load()
+	for timex.Sleep(ctx, tidyInterval) == nil {
+		s.deleteOld()
 	}
 }
 

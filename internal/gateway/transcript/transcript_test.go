@@ -18,6 +18,7 @@ import (
 
 	"andon/internal/lib/sensitive"
 	"andon/internal/wire/step"
+	"andon/order"
 )
 
 // rig is a store with clocks that the test moves.
@@ -41,12 +42,23 @@ func newRig(t testing.TB) *rig {
 }
 
 func (r *rig) restart() {
-	if r.Store != nil {
+	if r.Store != nil && r.Store.cfg.Key != nil {
 		r.saveLosses()
 	}
 	r.uptime = time.Second
 	r.cfg.Boot = fmt.Sprintf("r-%08x-", rand.Uint32())
 	store, err := Open(r.cfg)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.Store = store
+	r.load()
+}
+
+// turnOff restarts the store as a gateway does that no longer records.
+func (r *rig) turnOff() {
+	r.uptime = time.Second
+	store, err := OpenForDeletion(Config{Dir: r.cfg.Dir, Log: r.cfg.Log, Now: r.cfg.Now, Uptime: r.cfg.Uptime})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -368,17 +380,19 @@ func TestStore_Erases(t *testing.T) {
 		r.record(Origin{Session: session, Users: []uint64{99, uint64(user)}}, ask("hello"))
 	}
 	r.Add(Origin{Session: "queued", Users: []uint64{1}}, r.newFacts(), []byte(ask("hello")), nil)
-	r.Erase(map[uint64]bool{1: true})
+	r.Erase(order.ErasedUsers{{User: 1}: {}})
 	r.wantSessions("kept", "third", "second", "none")
 
 	r.cfg.Key = bytes.Repeat([]byte{2}, keySize)
 	r.restart()
 	r.wantSessions()
 	wantGap(t, r.ListGapsOf("", "kept")[:1], "No configured key decrypts 4 transcript files")
-	r.Erase(map[uint64]bool{2: true})
+	r.Erase(order.ErasedUsers{{User: 2}: {}})
 	r.cfg.Key = bytes.Repeat([]byte{1}, keySize)
-	if err := EraseLater(r.cfg.Dir, map[uint64]bool{3: true}); err != nil {
-		t.Fatal(err)
+	r.turnOff()
+	r.Erase(order.ErasedUsers{{User: 3}: {}})
+	if left := len(r.index.segments); left != 2 {
+		t.Errorf("without the key, the erasures have left %d files, want 2", left)
 	}
 	r.restart()
 	r.record(Origin{Session: "later", Users: []uint64{2}}, ask("hello"))

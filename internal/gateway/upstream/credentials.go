@@ -3,6 +3,7 @@ package upstream
 import (
 	"context"
 	"net/http"
+	"strings"
 )
 
 // Credentials authorize requests with a cloud's short-lived credentials. They are safe for concurrent use.
@@ -16,6 +17,19 @@ type Credentials interface {
 
 	// Rejected notes that req was answered with status 401 or 403. It reports whether authorizing it again may help.
 	Rejected(req *Outbound, resp *http.Response) (retry bool)
+}
+
+// ListCloudSecrets returns the tokens that Credentials has added to a request.
+func (req *Outbound) ListCloudSecrets() (secrets []string) {
+	if req.Credentials == nil {
+		return nil
+	}
+	for _, field := range req.Header {
+		if field.Name == "Authorization" || field.Name == "X-Amz-Security-Token" {
+			secrets = append(secrets, strings.TrimPrefix(field.Value, "Bearer "))
+		}
+	}
+	return secrets
 }
 
 // CredentialsError reports that a request was not sent, because there are no valid credentials for it.

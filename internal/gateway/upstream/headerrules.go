@@ -39,6 +39,9 @@ var intermediaryHeaders = newPatterns(
 	"x-webauth-* x-authenticated-* oidc-* x-jwt-* x-user x-email x-groups x-userinfo x-access-token x-id-token",
 	// Hosting platforms and tunnels.
 	"x-vercel-* fly-* x-nf-* x-railway-* rndr-id render-proxy-* do-connecting-ip ngrok-*",
+	// The API keys of gateways: LiteLLM, Kong and APISIX, Bifrost, Gravitee, Tyk and Apigee. Portkey and Helicone are
+	// missing because they remove their own keys, so a request has one only if they are behind Andon.
+	"x-litellm-api-key apikey x-bf-vk x-gravitee-api-key x-tyk-authorization x-apikey",
 	// The users of Open WebUI and LiteLLM.
 	"x-openwebui-* x-litellm-user* x-litellm-end-user*",
 )

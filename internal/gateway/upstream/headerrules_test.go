@@ -29,7 +29,7 @@ func TestHeaderRules_DropsHeadersOfIntermediaries(t *testing.T) {
 		X-Forwarded-Access-Token X-Auth-Request-Email X-Pomerium-Jwt-Assertion Remote-User Remote-Groups X-authentik-jwt
 		Tailscale-User-Login X-Vercel-Oidc-Token Fly-Client-IP Client-Cert Client-Cert-Chain ssl-client-cert SSL_CLIENT_S_DN
 		OIDC_CLAIM_email X-OpenWebUI-User-Email x-litellm-user_api_key_user_email Proxy-Authorization Andon-Org
-		X-Amz-Security-Token X-ZUMO-AUTH X-Origin-Verify Referer`)
+		X-Amz-Security-Token X-ZUMO-AUTH X-Origin-Verify Referer x-litellm-api-key apikey X-Gravitee-Api-Key`)
 }
 
 func TestHeaderRules_ForwardsHeadersOfClients(t *testing.T) {

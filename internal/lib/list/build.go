@@ -121,6 +121,6 @@ func (s *Set) folded(entry string) (string, bool) {
 	if dimensions[s.dimension] != "users" {
 		return "", false
 	}
-	f := correction.FoldUser(entry)
+	f := correction.FoldEntry(entry)
 	return f, f != entry && f != ""
 }

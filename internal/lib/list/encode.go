@@ -163,7 +163,7 @@ func Decode(r io.Reader) (*Set, error) {
 		return nil, fmt.Errorf("%w: the header has the unknown entry kind %d", ErrMalformed, s.dimension)
 	case n == 0 || n > MaxEntries:
 		return nil, fmt.Errorf("%w: the header has an invalid count of %d entries", ErrMalformed, n)
-	case s.v4 >= 1<<33 || s.v6[2] > 1, (s.dimension == ips) != (s.v4|s.v6[0]|s.v6[1]|s.v6[2] != 0):
+	case s.v4 >= 1<<33 || s.v6[2] > 1, (s.dimension == ips) != (s.v4|s.v6[0]|s.v6[1]|s.v6[2] != 0) && !s.HasPairs():
 		return nil, fmt.Errorf("%w: the header has invalid IP prefix lengths", ErrMalformed)
 	}
 	at, err := s.read(r, int(n))

@@ -27,6 +27,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"andon/correction"
 	"andon/internal/lib/field"
 )
 
@@ -42,7 +43,13 @@ var dimensions = []string{"", "users", "orgs", "keys", "ips", "attributes", "tie
 // Dimensions returns the dimensions of a scope that a list can have as entries.
 func Dimensions() []string { return slices.Clone(dimensions[1:]) }
 
-const ips = 4
+const (
+	ofUsers = 1
+	ips     = 4
+)
+
+// withPairs marks a list of users in which some entries name an organization too. Release 0.7 refuses such a list.
+const withPairs = 1
 
 // Set is one version of a list. It implements correction.List.
 type Set struct {
@@ -55,7 +62,7 @@ type Set struct {
 type header struct {
 	dimension uint8
 	key       [2]uint64
-	v4        uint64    // bit n is set: there are prefixes of n bits
+	v4        uint64    // bit n is set: there are prefixes of n bits; in a list of users, it is 0 or withPairs
 	v6        [3]uint64 // the same for IPv6, 0 to 128
 }
 
@@ -74,6 +81,9 @@ func (s *Set) Bytes() int64 { return int64(len(s.hashes))*8 + int64(len(s.starts
 func (s *Set) Has(value string) bool {
 	return value != "" && len(value) <= MaxEntryBytes && s.dimension != ips && s.find(sum(s.key, value))
 }
+
+// HasPairs reports whether some users are listed only for one organization; see correction.JoinPair.
+func (s *Set) HasPairs() bool { return s.dimension == ofUsers && s.v4 == withPairs }
 
 // HasAddr reports whether a list of ips has an address, or a prefix that contains it.
 func (s *Set) HasAddr(a netip.Addr) bool {
@@ -179,6 +189,10 @@ func (s *Set) hash(entry string) (uint64, error) {
 			s.v6[n/64] |= 1 << (n % 64)
 		}
 		return s.sumPrefix(p), nil
+	case "users":
+		if org, _ := correction.SplitPair(entry); org != "" {
+			s.v4 = withPairs
+		}
 	case "attributes":
 		if name, value, _ := strings.Cut(entry, "="); name == "" || value == "" {
 			return 0, fmt.Errorf("the attribute %.40q must have the form name=value", entry)

@@ -329,7 +329,7 @@ func TestDecodeRefuses(t *testing.T) {
 		"one more":       edit(users, func(b []byte) { b[count+7]++ }),
 		"order":          edit(users, func(b []byte) { copy(b[headerBytes:], "\xff\xff\xff\xff\xff\xff\xff\xff") }),
 		"twice":          edit(users, func(b []byte) { copy(b[headerBytes:], b[headerBytes+8:]) }),
-		"users' lengths": edit(users, func(b []byte) { b[count+15] = 1 }),
+		"users' lengths": edit(users, func(b []byte) { b[count+15] = 2 }),
 		"no lengths":     edit(addrs, func(b []byte) { clear(b[count+8 : headerBytes]) }),
 		"length 33":      edit(addrs, func(b []byte) { b[count+8+3] |= 2 }),
 		"length 129":     edit(addrs, func(b []byte) { b[headerBytes-1] |= 2 }),

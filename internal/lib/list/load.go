@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/lib/textfile"
 )
 
@@ -64,7 +65,8 @@ type Report struct {
 	Heading      string   // entry from the first row that may be a column name
 	Unclear      string   // why the column that was selected by its name may be the wrong one
 	Repeated     int      // of a table: how many rows have the same entry, if these are most of them
-	Orgs         string   // of a table of users: the name of a column that has several orgs
+	OrgColumn    string   // of a table of users: the name of the column with their organizations
+	WithoutOrg   Rows     // rows in which that column is empty, so that they match the user of every organization
 	Empty        Rows     // rows that have values, but none in the column
 	Joined       Rows     // lines that look like rows of the table, and were read as a part of a quoted value
 	Quoted       Rows     // lines in quotation marks that were read whole, because of Format.Lines
@@ -102,6 +104,7 @@ type reading struct {
 	set        *Set
 	spacing    spacing
 	wordColumn *wordColumn // nil unless spaces or bars separate the columns
+	org        string      // of the row that is being read
 	line       int         // where the row that is being read begins
 	leading    []string    // the first entries, at most looked
 	spelled    []uint64    // hashes of users as they were written, if that differs from the canonical form, which is in set
@@ -367,6 +370,10 @@ func (x *reading) take(entry string) error {
 			x.SpacedFirst = strings.Clone(entry)
 		}
 	}
+	if x.OrgColumn != "" && x.org == "" {
+		x.WithoutOrg.add(x.line)
+	}
+	entry = correction.JoinPair(x.org, entry)
 	if x.Entry != nil {
 		var err error
 		if entry, err = x.Entry(entry); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"andon/correction"
 	"andon/internal/lib/slicesx"
 )
 
@@ -281,6 +282,7 @@ func (x *reading) isIDWithText(entry string) bool {
 	if x.set.Dimension() == "attributes" {
 		return false
 	}
+	_, entry = correction.SplitPair(entry)
 	if x.spacing.aligned && x.wordColumn == nil && len(x.spacing.split(entry)) > 1 {
 		return true
 	}

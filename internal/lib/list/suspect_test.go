@@ -12,9 +12,9 @@ func TestWhatNamesNoCallerIsReportedWithItsLine(t *testing.T) {
 		"user,n\nu1; u2,1\nu3,1\n\"u4, u5\",1\n":           `[2 4] [] "" ""`,
 		"user;n\nu1, u2;1\n417,0;1\n4,91712E+11;1\n":       `[2] [] "" ""`,
 		"\"u1; u2\"\n\"u3\"\n":                             `[1] [] "" ""`,
-		"org,user\nacme,u1\nTotal,1\n":                     `[] [3] "" ""`,
-		"org,user\nacme,u1\nacme Total,1\n2,Grand total\n": `[] [3 4] "" ""`,
-		"org,user\nacme,u1\norg,user\nacme,u2\n":           `[] [3] "" ""`,
+		"org,user\nacme,u1\nTotal,1\n":                     `[] [3] "" "org"`,
+		"org,user\nacme,u1\nacme Total,1\n2,Grand total\n": `[] [3 4] "" "org"`,
+		"org,user\nacme,u1\norg,user\nacme,u2\n":           `[] [3] "" "org"`,
 		"org,user\nacme,u1\nTotal,u2\n":                    `[] [] "" "org"`,
 		"user,note\n17,total\ntotally,x\nsum42,x\n":        `[] [] "" ""`,
 		"Benutzer\nu1\nu2\nTotal: 2\n":                     `[] [4] "Benutzer" ""`,
@@ -26,7 +26,7 @@ func TestWhatNamesNoCallerIsReportedWithItsLine(t *testing.T) {
 		_, r, err := Load("users", strings.NewReader(text), Options{Strict: true})
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
-		} else if got := fmt.Sprintf("%v %v %q %q", r.Several.Lines, r.Totals.Lines, r.Heading, r.Orgs); got != want {
+		} else if got := fmt.Sprintf("%v %v %q %q", r.Several.Lines, r.Totals.Lines, r.Heading, r.OrgColumn); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}

@@ -3,7 +3,6 @@ package list
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -138,7 +137,7 @@ func unclear(dimension string, header []string, column int, below [][]string) st
 
 // cellAt returns a value of a row, or "" if the row is too short.
 func cellAt(row []string, column int) string {
-	if column < len(row) {
+	if column >= 0 && column < len(row) {
 		return row[column]
 	}
 	return ""
@@ -368,7 +367,7 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 	text := &source{r: r}
 	in := t.reader(text)
 	in.ReuseRecord = true
-	orgs := orgColumn{at: -1}
+	orgColumn := -1
 	width := t.width // without a header: of the first row that has several values
 	for n := 0; ; n++ {
 		from := in.InputOffset()
@@ -392,7 +391,8 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 			x.Joined.add(x.line + below)
 		}
 		if n == t.skip-1 && x.set.Dimension() == "users" { // the header
-			orgs = findOrgs(row, t.column)
+			orgColumn = findOrgColumn(row, t.column)
+			x.OrgColumn = strings.Clone(strings.TrimSpace(cellAt(row, orgColumn)))
 		}
 		if n < t.skip {
 			x.Above++
@@ -403,19 +403,13 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 				return err
 			}
 		}
-		x.checkRow(t, row, &orgs)
+		if t.noCaller(x.set.Dimension(), row) {
+			x.Totals.add(x.line)
+		}
+		x.org = strings.TrimSpace(cellAt(row, orgColumn))
 		if err := x.takeRow(row, t.column); err != nil {
 			return err
 		}
-	}
-}
-
-// checkRow notes a row that seems to name no caller, or one of another org than those before.
-func (x *reading) checkRow(t *table, row []string, orgs *orgColumn) {
-	if t.noCaller(x.set.Dimension(), row) {
-		x.Totals.add(x.line)
-	} else if (t.column < 0 || strings.TrimSpace(cellAt(row, t.column)) != "") && orgs.several(row) {
-		x.Orgs = orgs.name
 	}
 }
 
@@ -444,29 +438,14 @@ func (x *reading) takeRow(row []string, column int) error {
 	return x.cell(cell)
 }
 
-// orgColumn is the column with orgs in a table of users.
-type orgColumn struct {
-	at          int // -1: there is none
-	name, first string
-}
-
-// findOrgs looks for such a column in a header. entries is the column that is read.
-func findOrgs(header []string, entries int) orgColumn {
+// findOrgColumn returns the column with the organizations in the header of a table of users, or -1. entries is the
+// column that is read. A company is usually a name for people to read, which would match no caller.
+func findOrgColumn(header []string, entries int) int {
 	at := heading("orgs", header)
-	if at < 0 || at == entries || plainName(header[at]) == "id" {
-		return orgColumn{at: -1}
+	if at < 0 || at == entries || entries < 0 || slices.Contains([]string{"id", "company"}, plainName(header[at])) {
+		return -1
 	}
-	return orgColumn{at: at, name: strings.TrimSpace(header[at])}
-}
-
-// several reports whether a row has another org than the first one.
-func (c *orgColumn) several(row []string) bool {
-	if c.at < 0 {
-		return false
-	}
-	org := strings.TrimSpace(cellAt(row, c.at))
-	c.first = cmp.Or(c.first, org)
-	return org != "" && org != c.first
+	return at
 }
 
 func (x *reading) cell(cell string) error {

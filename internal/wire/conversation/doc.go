@@ -8,7 +8,7 @@
 //     earlier turns to a provider that has its own rules for reasoning_content or for the IDs of tool calls.
 //   - Stored history stands for earlier turns: the ID of a response or an interaction, a reference to an item, or a
 //     compaction. Removing it would make the model forget the conversation, so the request has to go to the provider
-//     that made it. [Request.HasStoredHistory] finds it.
+//     that made it.
 //
 // A gateway cannot know which state is stale, because another gateway may have served the earlier turns. It therefore
 // sends the request as it is, and acts on the provider's error, which [ReadRejection] classifies. A [Memory] only
@@ -19,7 +19,6 @@
 package conversation
 
 import (
-	"bytes"
 	"strings"
 
 	"andon/internal/wire"
@@ -44,16 +43,6 @@ func (q Request) readOption(path ...string) []byte {
 		options = jsonedit.ReadMember(options, converseExtras)
 	}
 	return jsonedit.ReadMember(options, path...)
-}
-
-// HasStoredHistory reports whether earlier turns may be in a form that only the provider that made them can read.
-// e is the request's envelope.
-func (q Request) HasStoredHistory(e *wire.Envelope) bool {
-	if e.Continues || bytes.Contains(q.Body, []byte(`"compaction`)) {
-		return true
-	}
-	// On Anthropic's API, these are the results of its own tools. On OpenAI's, they are reasoning.
-	return findFormat(q.Route) == messagesFormat && bytes.Contains(q.Body, []byte(`"encrypted_`))
 }
 
 // FindPreviousID returns the ID of the stored response or interaction that a request continues, or "".

@@ -115,7 +115,9 @@ func (r *pieces) readObject() {
 		case "model", "role", "created_at", "done_reason", "image", "images":
 			s.Skip()
 		default:
-			r.Walk(wire.PieceOther, wire.Channel{}, 0)
+			if !r.ReadTokenIDs(name) {
+				r.Walk(wire.PieceOther, wire.Channel{}, 0)
+			}
 		}
 	})
 }

@@ -37,7 +37,7 @@ func (r *pieces) choices() {
 			default:
 				if kind == '"' && wire.Unsaid(name) {
 					s.Skip()
-				} else {
+				} else if !r.ReadTokenIDs(name) {
 					r.Walk(wire.PieceText, wire.Channel{Text: wire.Name(name)}, wire.Running) // such as "text"
 				}
 			}

@@ -137,6 +137,7 @@ func (r *pieces) object(level level) {
 			switch {
 			case level == answer && requested(name, kind):
 				s.Skip()
+			case r.ReadTokenIDs(name):
 			case kind == '"' && (wire.Unsaid(name) || string(name) == "result" && typ == "image_generation_call"):
 				s.Skip()
 			default:

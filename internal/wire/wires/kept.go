@@ -55,3 +55,8 @@ func OpensUnseen(rt wire.Route) bool {
 func RepeatsText(rt wire.Route) bool {
 	return rt.API == openai.Responses || rt.API == interactions.API
 }
+
+// RepeatsParts reports whether a route's streams repeat each part of a message by itself, after that part's deltas.
+func RepeatsParts(rt wire.Route) bool {
+	return strings.HasPrefix(rt.API, "openai.") && rt.API != openai.Chat && rt.API != openai.Completions
+}

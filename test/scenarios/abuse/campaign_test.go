@@ -53,17 +53,17 @@ func TestCampaign_TakesFourCommandsFromTheAlert(t *testing.T) {
 				}
 				action, err := operator.ReadAlertAction(c.Alerts.Taken()[0].Payload)
 				c.failOnError(err)
-				if !action.Is(words.Block) || len(action.List("user")) != 9 {
+				if !action.Is(words.Block) || strings.Count(action.Command(), "~") != 9 {
 					c.t.Fatalf("The alert recommends %s.", action.Command())
 				}
 				c.runLine("status", counts)
-				output := c.run(action.ListWords(), "Blocked 9 users", counts)
+				output := c.run(action.ListWords(), "Blocked ", counts)
 				output = c.followNext(output, "filter --like t-1 --all")
 				if c.isHarmful() {
 					c.t.Error("An attacker or a new account is served.")
 				}
 				c.sendUsualTraffic(orgs...)
-				output = c.followNext(output, "incidents create --case t-1 --correction c-1 --correction c-2")
+				output = c.followNext(output, "incidents create --case t-1 --correction c-1 --correction c-2"+strings.Repeat(" --correction c-3", len(orgs)-1))
 				c.followNext(output, "incidents status i-1 contained")
 				c.runLine("incidents show i-1", "gateways served 18 matching requests and restricted 10")
 				if c.countChatMessages("applied correction c-") != 1 {

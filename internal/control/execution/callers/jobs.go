@@ -61,7 +61,21 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 		ask.Limit = n
 	}
 	ask.Model = c.registry.ModelNames().ModelMeant(ask.Model)
-	return c.findJobs(cl.R.Context(), &ask)
+	list, err := c.findJobs(cl.R.Context(), &ask)
+	if !core.MaySeeStoredIDs(cl.Op) {
+		concealResponseIDs(list.Works)
+	}
+	return list, err
+}
+
+// concealResponseIDs shortens the IDs of stored responses, so that they tell jobs apart but open no conversation.
+func concealResponseIDs(jobs []order.Work) {
+	const shown = 6
+	for i := range jobs {
+		if job := &jobs[i]; job.Kind == sharedjob.Response || job.Kind == sharedjob.Background {
+			job.ID = "…" + job.ID[len(job.ID)-min(shown, len(job.ID)/2):]
+		}
+	}
 }
 
 // findJobs joins the shared jobs with those that only a gateway knows.

@@ -193,10 +193,7 @@ func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 		id = "k-" + strconv.Itoa(s.NKeys+1)
 		k.ID = id
 		k.Hash = hash
-		k, err = cl.Pseudonymizer.SealKey(k)
-		if err != nil {
-			return nil, err
-		}
+		k = cl.Pseudonymizer.SealKey(k)
 		linked, weight := Keyed(s, k)
 		created := core.Draft{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}
 		return append([]core.Draft{created}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(k)+weight)

@@ -64,6 +64,9 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	if err != nil {
 		return api.Correction{}, err
 	}
+	if err := c.requireConsent(cl, &request, idem); err != nil {
+		return api.Correction{}, err
+	}
 	how := Created{
 		idem:          idem,
 		Glass:         glass,

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,9 @@ import (
 // correctionRequest is the body of a request that applies or previews a correction.
 type correctionRequest struct {
 	correction  correction.Correction
-	hash        string // of the canonical JSON that was sent, to recognize a retry
+	hash        string   // of the canonical JSON that was sent, to recognize a retry
+	typedUsers  []string // of the scope, before they became pseudonyms
+	accepted    []string // the codes of findings
 	acceptOlder bool
 	insteadOf   string // the ID of the spend limit that the correction replaces
 	prompt      api.PromptOptions
@@ -31,7 +34,11 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err != nil {
 		return request, err
 	}
-	// accept_older is not part of the hash, so a retry with the same idempotency key can leave it out.
+	// Consent is not part of the hash, so a retry with the same idempotency key can leave it out.
+	sent, err = takeOption(sent, "accept", &request.accepted, "a list of the codes of findings")
+	if err != nil {
+		return request, err
+	}
 	sent, err = takeOption(sent, "accept_older", &request.acceptOlder, "true or false")
 	if err != nil {
 		return request, err
@@ -55,6 +62,7 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err := newparams.Complete(&request.correction.Params); err != nil {
 		return request, err
 	}
+	request.typedUsers = slices.Clone(request.correction.Scope.Users)
 	if err := cl.Pseudonymizer.Apply(&request.correction); err != nil {
 		return request, err
 	}

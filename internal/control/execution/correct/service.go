@@ -37,6 +37,11 @@ type Service struct {
 	// WarnOfEarlierSpend says what the callers of a spend limit have spent before it. It is called without locks.
 	WarnOfEarlierSpend func(ctx context.Context, cor *correction.Correction) []api.Warning
 
+	// FindSharedUsers and FindSharedSessions report the users and sessions that several organizations have. They are
+	// called without locks.
+	FindSharedUsers    func(ctx context.Context, field string, users []string) []api.Warning
+	FindSharedSessions func(cor correction.Correction) []api.Warning
+
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
 

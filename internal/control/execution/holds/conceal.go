@@ -45,20 +45,20 @@ func dropText(h *order.Hold) {
 
 // isRequestErased reports whether the end user of a held request was erased while it waited.
 func isRequestErased(s *state.State, h *order.Hold) bool {
-	return h.User != "" && isErasedSince(s, []string{"~" + h.User}, h.Since)
+	return h.User != "" && isErasedSince(s, h.Org, []string{"~" + h.User}, h.Since)
 }
 
-// isErasedSince reports whether one of these end users was erased after a time.
-func isErasedSince(s *state.State, users []string, since time.Time) bool {
+// isErasedSince reports whether one of an organization's end users was erased after a time.
+func isErasedSince(s *state.State, org string, users []string, since time.Time) bool {
 	return len(users) > 0 && slices.ContainsFunc(s.Disclosures.Erasures(), func(e order.ErasedUser) bool {
-		return e.At.After(since) && slices.Contains(users, e.User)
+		return e.At.After(since) && e.Covers(org) && slices.Contains(users, e.User)
 	})
 }
 
 // findSteps returns the steps of a pause. It drops those of an erased end user without waiting for their gateway,
 // which may be disconnected.
 func (c *Service) findSteps(s *state.State, p *order.Pause) *order.PauseSteps {
-	if isErasedSince(s, c.steps.get(p.ID).Users, p.Since) {
+	if isErasedSince(s, p.Org, c.steps.get(p.ID).Users, p.Since) {
 		c.steps.put(order.PauseSteps{ID: p.ID, Detail: order.DetailErased})
 	}
 	return c.steps.get(p.ID)

@@ -58,7 +58,7 @@ func TestHold_LosesTheTextOfAnErasedUser(t *testing.T) {
 	for name, erase := range map[string]func(*pauseDesk, *pause.Table){
 		"a pause, at the control plane": func(d *pauseDesk, _ *pause.Table) { d.eraseUser(erasedUser) },
 		"a pause, at its gateway": func(d *pauseDesk, g *pause.Table) {
-			g.Erase(func(user string) bool { return user == erasedUser })
+			g.Erase(order.ErasedUsers{{User: order.ParsePseudonym(erasedUser)}: {}})
 			d.sync(g)
 		},
 	} {
@@ -67,7 +67,7 @@ func TestHold_LosesTheTextOfAnErasedUser(t *testing.T) {
 			match.Users = []string{erasedUser}
 			first := d.startGateway("gw-1", d.t.TempDir())
 			p, _ := first.Open(match)
-			first.Erase(func(string) bool { return false })
+			first.Erase(order.ErasedUsers{{Org: "initech", User: order.ParsePseudonym(erasedUser)}: {}})
 			d.sync(first)
 			d.expectText(true)
 			erase(d, first)

@@ -17,6 +17,7 @@ type answers struct {
 
 func (a *answers) Dimension() string       { return a.dimension }
 func (a *answers) Has(value string) bool   { return a.listed[value] }
+func (a *answers) HasPairs() bool          { return false } // listed has the answers for the caller's organization.
 func (a *answers) HasAddr(netip.Addr) bool { return a.addr }
 
 // ForCaller returns the lists that corrections name, as a policy needs them to decide about the
@@ -57,7 +58,7 @@ func (c *Service) answersOf(l *state.ListRecord, q *correction.Request) correcti
 	out := &answers{dimension: set.Dimension(), listed: map[string]bool{}, addr: set.HasAddr(q.IP)}
 	for _, values := range [][]string{q.Users, q.Folded, q.Attributes, {q.Org, q.Key, q.Tier}} {
 		for _, v := range values {
-			out.listed[v] = set.Has(v)
+			out.listed[v] = set.Has(v) || set.HasPairs() && set.Has(correction.JoinPair(q.Org, v))
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package namedlist
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -27,6 +28,10 @@ type entryCheck struct {
 	unknown, shortened int
 	first, number      string // first unknown entry, and first shortened number
 
+	hasOrg      func(string) bool // nil: the organizations are not known
+	unknownOrgs int               // pairs with another one
+	unknownOrg  string            // the first of them
+
 	strays int      // entries that look like errors of a spreadsheet
 	stray  []string // the first few of them, each once
 
@@ -41,6 +46,11 @@ type entryCheck struct {
 func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
 	e := &entryCheck{c: c, cl: cl, dimension: dimension, pseudonyms: pseudonyms{known: true}}
 	return core.Read(c.Core, func(s *state.State) *entryCheck {
+		if keys, issuers := s.KeyIndex, s.ListIssuers(); len(s.Keys) > 0 {
+			e.hasOrg = func(org string) bool {
+				return keys.Has(keyFields["orgs"], org) || issuers.MayGive(keyFields["orgs"], org)
+			}
+		}
 		field, isOfKeys := keyFields[dimension]
 		if isOfKeys && len(s.Keys) > 0 { // Without keys, a proxy names the callers.
 			e.keys = s.KeyIndex
@@ -60,12 +70,16 @@ func (e *entryCheck) entry(entry string) (string, error) {
 	if err := notReserved(e.dimension, entry); err != nil {
 		return "", err
 	}
+	whole := entry
+	if e.dimension == "users" {
+		entry = e.checkPair(whole)
+	}
 	if e.keys != nil && !e.keys.Has(e.field, entry) && !e.issuers.MayGive(e.field, entry) {
 		if e.unknown++; e.unknown == 1 {
 			e.first = strings.Clone(entry)
 		}
 	}
-	e.pseudonyms = e.pseudonyms.add(e.dimension, entry)
+	e.pseudonyms = e.pseudonyms.add(e.dimension, whole)
 	if e.dimension == "ips" {
 		e.private.check(entry)
 	}
@@ -84,7 +98,17 @@ func (e *entryCheck) entry(entry string) (string, error) {
 			e.stray = append(e.stray, strings.Clone(entry))
 		}
 	}
-	return entry, nil
+	return whole, nil
+}
+
+// checkPair notes an unknown organization in an entry of a list of users, and returns the entry's user.
+func (e *entryCheck) checkPair(entry string) (user string) {
+	org, user := correction.SplitPair(entry)
+	if org != "" && e.hasOrg != nil && !e.hasOrg(org) {
+		e.unknownOrgs++
+		e.unknownOrg = cmp.Or(e.unknownOrg, strings.Clone(org))
+	}
+	return user
 }
 
 // notReserved refuses an org that Andon keeps for its own calls.
@@ -101,6 +125,9 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 	if e.unknown > 0 {
 		have := KeysHave(e.keys, e.field, e.first)
 		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("Some list entries match no API key (%d in total), such as %q%s. They can match only callers that a trusted proxy identifies, so check their spelling.", e.unknown, api.Short(e.first), have)})
+	}
+	if e.unknownOrgs > 0 {
+		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("Some users are listed with an organization that has no API key (%d in total), such as %q, so they may match no caller. Correct the organization, or delete that column.", e.unknownOrgs, api.Short(e.unknownOrg))})
 	}
 	if e.shortened > 0 {
 		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("Some list entries are numbers that a spreadsheet has shortened (%d in total), such as %q. They match no caller, because their last digits are lost. Save the column as text, and load the file again.", e.shortened, api.Short(e.number))})

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
@@ -130,7 +131,7 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	}
 	b := entry.ListBody{Action: "loaded", Source: hex.EncodeToString(u.sum.Sum(nil)), Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), Compared: o.Like != nil}
 	has := check.pseudonyms.in(set)
-	load = &api.ListLoad{Added: b.Added, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
+	load = &api.ListLoad{Added: b.Added, Column: report.Column, OrgColumn: report.OrgColumn, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
 	if b.KeepsAdded = b.Compared && !dropAdded; b.KeepsAdded {
 		fromFile := set
 		if set, load.Kept, err = keepAddedByHand(old, o.Like, fromFile); err != nil {
@@ -314,8 +315,8 @@ func rowWarnings(r *named.Report) (out []api.Warning) {
 	if r.Repeated > 0 {
 		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("The list may have been loaded from the wrong column, because %q has the same value in most rows (%d). Choose another with --column (API: column).", api.Short(r.Column), r.Repeated)})
 	}
-	if r.Orgs != "" {
-		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("The column %q names several organizations but was ignored, so each list entry matches that user name in every organization. If organizations can share user names, create one list for each, and name the organization when you block the list.", api.Short(r.Orgs))})
+	if r.WithoutOrg.Count > 0 {
+		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("The column %q is empty on %s, so those entries match that user name in every organization.", api.Short(r.OrgColumn), someLines(r.WithoutOrg))})
 	}
 	if r.Comments > 0 {
 		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("Lines that start with # were skipped as comments (%d in total). To load them as list entries, add --lines (API: format=lines).", r.Comments)})
@@ -390,6 +391,15 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 	old := core.Read(c.Core, func(s *state.State) *state.ListRecord {
 		return s.Lists[name]
 	})
+	b.HasPairs = set.HasPairs()
+	if b.HasPairs {
+		err = core.Read(c.Core, func(*state.State) error {
+			return c.registry.RequireProtocol(correction.PairProtocol, "A list of users with their organizations")
+		})
+		if err != nil {
+			return false, err
+		}
+	}
 	if b.List, err = c.Store.Put(set); err != nil {
 		c.Log.Error("cannot write a caller list to disk, so the list was not changed", "list", name, "error", err)
 		return false, api.NewProblem("unavailable", "The list was not changed, because the control plane cannot write it to disk. Check the control plane's log for the cause.")
@@ -421,7 +431,10 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 	})
 	if err == nil && id != "" {
 		if set.Dimension() == "users" {
-			entries = slicesx.Map(entries, cl.Pseudonymizer.User)
+			entries = slicesx.Map(entries, func(entry string) string {
+				org, user := correction.SplitPair(entry)
+				return correction.JoinPair(org, cl.Pseudonymizer.User(user))
+			})
 		}
 		if len(entries) > 0 {
 			c.keepNames(id, changedNames{List: name, Removed: b.Action == "removed", Entries: entries})

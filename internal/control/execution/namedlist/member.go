@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -55,7 +56,8 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 	names := map[string][]string{}
 	question := registry.Question{Subject: order.SubjectName, Within: nameWait}
 	for _, e := range entries {
-		user := correction.FoldUser(e)
+		org, user := correction.SplitPair(e)
+		user = correction.FoldUser(user)
 		if key != nil && !correction.IsPseudonym(user) {
 			user = key.Of(user)
 		}
@@ -67,6 +69,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 			for _, name := range append([]string{a.Name}, a.Spellings...) {
 				// A name that is another user's, or another user's pseudonym, must not take that one off the list.
 				own := !correction.IsPseudonym(name) && (key == nil || key.Of(correction.FoldUser(name)) == user)
+				name = correction.JoinPair(org, name)
 				if own && name != e && !slices.Contains(names[e], name) && named.CheckEntry(name) == nil {
 					names[e] = append(names[e], name)
 				}
@@ -133,7 +136,7 @@ func members(set *named.Set, l *state.ListRecord, entries []string, names map[st
 
 // name returns a form that is not a pseudonym; "" if none is known.
 func (m *Member) name() string {
-	return slicesx.Find(m.forms, func(f string) bool { return !correction.IsPseudonym(f) })
+	return slicesx.Find(m.forms, func(f string) bool { return !namesPseudonym(f) })
 }
 
 // WaitingRemoval returns the id of a request for approval that removes a member from a list; "" if
@@ -167,6 +170,8 @@ func doubt(l *state.ListRecord, entry string, m Member) string {
 		return "The value was read as one entry. If that is a mistake, " + fix + "."
 	case m.Spelled:
 		return "The list contains this user in another spelling, which still matches. To remove the user, run: " + words.RemoveFromList.On(l.Name, words.Operands([]string{entry})...).Command()
+	case !m.Listed && l.Body.HasPairs && !strings.HasSuffix(entry, ")"):
+		return "This list names users with their organizations. Write the entry as " + strconv.Quote(correction.JoinPair("ORG", entry)) + "."
 	case m.Unnamed:
 		return "The list may contain this user by name. Andon cannot check, because no gateway has reported the name behind this pseudonym."
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
@@ -234,7 +239,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 		m := &all[i]
 		same, found, why := e, m.Listed || m.Spelled, doubt(l, e, *m)
 		if l.Dimension == "users" {
-			if same = correction.FoldUser(cmp.Or(m.name(), e)); found && key != nil {
+			if same = correction.FoldEntry(cmp.Or(m.name(), e)); found && key != nil {
 				m.addPseudonyms(set, key.Of, x.StayOff)
 			}
 			r.entries = append(r.entries, m.forms[1:]...)
@@ -268,7 +273,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	r.warnings = slices.Concat(r.warnings, c.otherOrgsWarnings(l, r.found), c.otherListsWarnings(l, r.found, names))
 	if r.counted = int64(len(r.found)); l.Dimension == "users" {
 		r.warnings = append(r.warnings, c.PseudonymListWarnings(x.Entries, func(list, _ string) bool { return list == l.Name })...)
-		folded := slicesx.Map(r.entries, func(e string) string { return cmp.Or(correction.FoldUser(e), e) })
+		folded := slicesx.Map(r.entries, func(e string) string { return cmp.Or(correction.FoldEntry(e), e) })
 		_, n, _ := set.Count(folded...) // the entries were checked
 		r.counted = int64(n)
 	}
@@ -282,9 +287,13 @@ func (m *Member) addPseudonyms(set *named.Set, of func(name string) string, stay
 	if name == "" {
 		return
 	}
-	usual := of(correction.FoldUser(name))
-	for _, f := range append([]string{correction.FoldUser(name)}, m.forms...) {
-		if p := of(f); !correction.IsPseudonym(f) && (set.Has(p) || stayOff && p == usual) && !slices.Contains(m.forms, p) {
+	pseudonymize := func(entry string) string {
+		org, user := correction.SplitPair(entry)
+		return correction.JoinPair(org, of(user))
+	}
+	usual := pseudonymize(correction.FoldEntry(name))
+	for _, f := range append([]string{correction.FoldEntry(name)}, m.forms...) {
+		if p := pseudonymize(f); !namesPseudonym(f) && (set.Has(p) || stayOff && p == usual) && !slices.Contains(m.forms, p) {
 			m.forms = append(m.forms, p)
 		}
 	}

@@ -22,6 +22,9 @@ func (l *lazyList) Dimension() string { return l.dimension }
 // Has implements correction.List.
 func (l *lazyList) Has(value string) bool { return l.read() != nil && l.read().Has(value) }
 
+// HasPairs implements correction.List.
+func (l *lazyList) HasPairs() bool { return l.read() != nil && l.read().HasPairs() }
+
 // HasAddr implements correction.List.
 func (l *lazyList) HasAddr(ip netip.Addr) bool { return l.read() != nil && l.read().HasAddr(ip) }
 

@@ -30,12 +30,18 @@ type pseudonyms struct {
 // add returns p with an entry, if that is a pseudonym. Like append, it may change the array of p.
 func (p pseudonyms) add(dimension, entry string) pseudonyms {
 	switch {
-	case !p.known || dimension != "users" || !correction.IsPseudonym(entry):
+	case !p.known || dimension != "users" || !namesPseudonym(entry):
 		return p
 	case len(p.all) == maxRemembered:
 		return pseudonyms{}
 	}
-	return pseudonyms{true, append(p.all, strings.Clone(correction.FoldUser(entry)))} // a copy, so that the text can be freed
+	return pseudonyms{true, append(p.all, strings.Clone(correction.FoldEntry(entry)))} // a copy, so that the text can be freed
+}
+
+// namesPseudonym reports whether an entry of a list of users is a pseudonym, with or without an organization.
+func namesPseudonym(entry string) bool {
+	_, user := correction.SplitPair(entry)
+	return correction.IsPseudonym(user)
 }
 
 // in returns those that a set has.

@@ -18,6 +18,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
+	"andon/order"
 )
 
 func (c *Service) explainRoutes() []core.Route {
@@ -35,7 +36,8 @@ type explained struct {
 	pseudonyms core.Pseudonyms // nil if the control plane lacks the gateways' key
 
 	notes   []string
-	caveats []string // The notes that say why the caller may be refused although no listed correction refuses it.
+	caveats []string   // The notes that say why the caller may be refused although no listed correction refuses it.
+	userKey *order.Key // from which the user was taken, if any
 }
 
 func (w *explained) addCaveat(note string) {
@@ -125,6 +127,10 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	if err != nil {
 		return api.Explanation{}, err
 	}
+	shown := w.ExplainedCaller
+	if w.userKey != nil { // Gateways match the real ID of a key's user, but only its pseudonym may be shown.
+		w.User = c.fleet.OpenUser(*w.userKey).User
+	}
 	caller := w.Request()
 	switch {
 	case correction.IsPseudonym(w.User):
@@ -136,7 +142,7 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 		w.addCaveat("Corrections that name this user by pseudonym may also apply. The control plane cannot check them, because it does not have gateway.pseudonym_key.")
 	}
 	v := api.Explanation{
-		Caller:      w.ExplainedCaller,
+		Caller:      shown,
 		Corrections: []api.Correction{},
 		Notes:       w.notes,
 		Caveats:     w.caveats,
@@ -348,6 +354,9 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 	if w.User == "" && first.User != "" {
 		take("users", &w.User, first.User, func(k *state.KeyRecord) bool { return k.User == first.User })
 		w.Verified = w.User != ""
+		if w.Verified {
+			w.userKey = &first
+		}
 	}
 	w.Known["attributes"] = all(func(k *state.KeyRecord) bool { return slices.Equal(k.Attributes, first.Attributes) })
 	common := func(given, of []string, has func(k *state.KeyRecord) []string) []string {

@@ -14,8 +14,6 @@ import (
 	"crypto/rand"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -56,7 +54,7 @@ type Counter struct {
 	shared     generations[*senders] // It has all other prompts.
 	due        map[uint64]int64      // It says when to judge each prompt that looks like a campaign.
 	erasures   int                   // This many erasures have been applied.
-	erasedAt   map[uint64]int64      // The key is a user's pseudonym.
+	erased     order.ErasedUsers
 	inbox      []*declinedprompt.Request
 
 	// Count does not use these fields, so they need no lock.
@@ -68,13 +66,12 @@ type Counter struct {
 // New returns a counter that keeps its files below Folder. It counts nothing until Load has succeeded.
 func New(files store.Store) *Counter {
 	return &Counter{
-		id:       rand.Text(),
-		files:    store.Sub(files, Folder),
-		lone:     generations[sender]{limit: maxLonePrompts},
-		shared:   generations[*senders]{limit: maxSharedPrompts},
-		due:      map[uint64]int64{},
-		erasedAt: map[uint64]int64{},
-		groups:   map[uint32]string{},
+		id:     rand.Text(),
+		files:  store.Sub(files, Folder),
+		lone:   generations[sender]{limit: maxLonePrompts},
+		shared: generations[*senders]{limit: maxSharedPrompts},
+		due:    map[uint64]int64{},
+		groups: map[uint32]string{},
 	}
 }
 
@@ -90,8 +87,8 @@ func (c *Counter) Count(report *order.SenderReport, oldKeys map[string]bool, at 
 	lacksHistory := max(now-c.summary.Began, report.HistoryAge) < day
 	for i := range report.Senders {
 		reported := &report.Senders[i]
-		from := sender{caller: reported.Caller, user: parsePseudonym(reported.User), at: now - max(reported.Age, 0)}
-		erasedAt := c.erasedAt[from.user]
+		from := sender{caller: reported.Caller, user: order.ParsePseudonym(reported.User), at: now - max(reported.Age, 0)}
+		erasedAt := c.findErasure(reported.Org, from.user)
 		if from.at <= erasedAt || now-from.at > hour {
 			continue
 		}
@@ -99,7 +96,7 @@ func (c *Counter) Count(report *order.SenderReport, oldKeys map[string]bool, at 
 		if first <= erasedAt {
 			first = from.at
 		}
-		first = c.callers.noteCaller(from, first)
+		first = c.callers.noteCaller(from, reported.Org, first)
 		from.setOrigin(reported)
 		from.isEstablished = from.at-first >= day || lacksHistory && oldKeys[reported.Key]
 		c.queueResponseLocked(reported, from)
@@ -187,14 +184,10 @@ func (c *Counter) Erase(erased []order.ErasedUser) {
 		return
 	}
 	c.erasures = len(erased)
-	for _, e := range erased {
-		if user := parsePseudonym(e.User); user != 0 {
-			c.erasedAt[user] = max(c.erasedAt[user], e.At.UnixMilli())
-		}
-	}
-	c.deleteSendersLocked(func(s sender) bool { return s.at <= c.erasedAt[s.user] })
-	c.callers.eraseUsers(c.erasedAt)
-	isErased := func(r *declinedprompt.Request) bool { return r.At <= c.erasedAt[r.User] }
+	c.erased = order.IndexErasedUsers(erased)
+	c.deleteSendersLocked(func(s sender) bool { return s.at <= c.findErasure(s.origin.Value().Org, s.user) })
+	c.callers.eraseUsers(c.erased)
+	isErased := func(r *declinedprompt.Request) bool { return r.At <= c.findErasure(r.App.Org, r.User) }
 	c.inbox = slices.DeleteFunc(c.inbox, isErased)
 	c.declined.Delete(isErased)
 }
@@ -227,11 +220,7 @@ func (c *Counter) deleteSendersLocked(isGone func(sender) bool) {
 // shortenHash returns the checksum by which a reported campaign is remembered.
 func shortenHash(prompt uint64) uint32 { return uint32(prompt>>32 ^ prompt) }
 
-// parsePseudonym returns a user's pseudonym as a number, or 0 if there is no user.
-func parsePseudonym(user string) uint64 {
-	number, err := strconv.ParseUint(strings.TrimPrefix(user, "~"), 16, 64)
-	if err != nil {
-		return 0
-	}
-	return number
+// findErasure returns when a user was last erased, in Unix milliseconds. That is long ago if the user never was.
+func (c *Counter) findErasure(org string, user uint64) int64 {
+	return c.erased.FindLast(org, user).UnixMilli()
 }

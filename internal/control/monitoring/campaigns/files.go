@@ -63,7 +63,7 @@ func (c *Counter) Load(at time.Time) error {
 	defer c.mu.Unlock()
 	c.summary = stored
 	c.callers = callers
-	c.callers.eraseUsers(c.erasedAt)
+	c.callers.eraseUsers(c.erased)
 	c.isLoaded = true
 	if isRestart {
 		c.quietUntil = now + restartDelay

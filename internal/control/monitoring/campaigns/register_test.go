@@ -20,7 +20,7 @@ func measureHeap() int64 {
 func noteCallers(r *register, first, count int) {
 	for number := first; number < first+count; number++ {
 		at := int64(number)
-		r.noteCaller(sender{caller: uint64(number) * shardCount, at: at}, at)
+		r.noteCaller(sender{caller: uint64(number) * shardCount, at: at}, "acme", at)
 	}
 }
 

@@ -179,7 +179,11 @@ func (r *request) draft(s *state.State, counts *triage.Counts, now time.Time, al
 		r.place(i, now)
 	}
 	for _, e := range r.batch.Events {
-		drafts = append(drafts, core.Draft{Kind: e.Type(), Body: e})
+		values := map[string][]byte{}
+		if r.sender != core.System { // Andon's own texts have no personal data.
+			incident.MoveText(e, func(text string) string { return sealed(values, text) })
+		}
+		drafts = append(drafts, core.Draft{Kind: e.Type(), Body: core.Private{Body: e, Values: values}})
 	}
 	if also == nil {
 		return drafts, nil

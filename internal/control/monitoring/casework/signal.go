@@ -158,7 +158,9 @@ func (c *Service) getSignal(cl *core.Call) (api.Signal, error) {
 		if err != nil {
 			return api.Signal{}, err
 		}
-		return viewSignal(s, s.ReaderOf(cl.Op), c.Inbox.Counts.Current(signal)), nil
+		v := viewSignal(s, s.ReaderOf(cl.Op), c.Inbox.Counts.Current(signal))
+		v.Personal = signal.Texts
+		return v, nil
 	})
 	if err != nil {
 		return api.Signal{}, err
@@ -173,5 +175,8 @@ func (c *Service) getSignal(cl *core.Call) (api.Signal, error) {
 	v.Text = received.Text
 	v.Data = received.Data
 	v.Amounts = received.Amounts
-	return v, nil
+	if commitment := received.Erasable.Commitment; commitment != "" {
+		v.Text, v.Erased, err = c.Personal(cl.R.Context(), commitment)
+	}
+	return v, err
 }

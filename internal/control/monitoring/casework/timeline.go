@@ -106,6 +106,13 @@ func (c *Service) readTimeline(ctx context.Context, want []seek, home string) ([
 				}
 				v.Under = c.ErasedUnder(t.Commitment)
 			}
+			if t.Citation != "" {
+				cited, _, err := c.Personal(ctx, t.Citation)
+				if err != nil {
+					return err
+				}
+				v.Text = t.WithCitation(cited)
+			}
 			out = append(out, v)
 			return nil
 		})

@@ -1,9 +1,7 @@
 package containment
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"andon/api"
@@ -70,6 +68,8 @@ func (job *countJob) listOwnCandidate(p *part, others int64) []candidate {
 	case p.Change != "" && p.canRollBack:
 		own.Says = "roll the change back, unless it is intended"
 		own.Action = words.Rollback.On(p.Change)
+	case len(p.Callers.Users) > 0 && len(p.Callers.Orgs) == 1:
+		return job.listNamedUsersBlock(p, own, others)
 	case len(p.Callers.Users)+len(p.Callers.Keys) > 0:
 		own.Action = p.Callers.AddCallers(words.Block.New())
 		own.IsBroad = len(p.Callers.Keys) > 0
@@ -79,6 +79,35 @@ func (job *countJob) listOwnCandidate(p *part, others int64) []candidate {
 	default:
 		return nil
 	}
+	return job.countOwnCandidate(p, own, others)
+}
+
+// listNamedUsersBlock returns one block for the users of a part, and for those of other organizations who are still served.
+func (job *countJob) listNamedUsersBlock(p *part, own candidate, others int64) []candidate {
+	own = job.countOwnCandidate(p, own, others)[0]
+	usersByOrg := map[string][]string{p.Callers.Orgs[0]: p.Callers.Users}
+	for _, other := range job.parts {
+		isOfOneOrg := len(other.Callers.Users) > 0 && len(other.Callers.Orgs) == 1
+		if other == p || !isOfOneOrg || other.AreAffected {
+			continue
+		}
+		counted := job.countOwnCandidate(other, candidate{StopsRemaining: other.counts.Remaining > 0}, others)[0]
+		if !counted.StopsRemaining {
+			continue
+		}
+		usersByOrg[other.Callers.Orgs[0]] = other.Callers.Users
+		if own.Counts != nil && counted.Counts != nil {
+			own.Counts.Matching += counted.Counts.Matching
+			own.Counts.MatchingStopped += counted.Counts.MatchingStopped
+			own.Counts.Users += counted.Counts.Users
+		}
+	}
+	own.Action = words.Block.New().UsersByOrg(usersByOrg)
+	return []candidate{own}
+}
+
+// countOwnCandidate completes the candidate that stops exactly a part's requests.
+func (job *countJob) countOwnCandidate(p *part, own candidate, others int64) []candidate {
 	if p.counts.Matching > 0 {
 		users, _ := p.counts.Users.Count()
 		own.Counts = &words.Counts{Matching: p.counts.Matching, MatchingStopped: p.counts.Matching, Users: users, Others: others}
@@ -117,7 +146,7 @@ func (job *countJob) tryPromptCandidates(ctx context.Context, p *part, q order.M
 	var blocks []candidate
 	remaining := slicesx.Filter(senders, func(sender order.MatchingSender) bool { return sender.IsRemaining })
 	if !p.counts.MoreSenders && (hasFilter || !blocksUsers) {
-		blocks = job.listUserBlocks(remaining)
+		blocks = job.listUserBlock(remaining)
 	}
 	userBlocks := len(blocks)
 	blocks = append(blocks, listKeyBlock(remaining)...)
@@ -129,9 +158,6 @@ func (job *countJob) tryPromptCandidates(ctx context.Context, p *part, q order.M
 		return nil, err
 	}
 	candidates := slices.Clone(blocks[:userBlocks])
-	if userBlocks == 2 && candidates[0].Counts.OthersAffected > 0 { // An innocent user has a sender's name in another organization.
-		candidates = candidates[1:]
-	}
 	if needsFilter {
 		candidates = append(candidates, job.newFilter(p, others, blocksUsers))
 	}
@@ -141,13 +167,17 @@ func (job *countJob) tryPromptCandidates(ctx context.Context, p *part, q order.M
 // countBlocks sets the counts of some blocks, and returns how many requests everybody else has sent.
 func (job *countJob) countBlocks(ctx context.Context, p *part, q order.MatchingAsk, blocks []candidate, skip []string) (others int64, err error) {
 	q.Senders = slicesx.Map(p.counts.Senders, func(sender order.MatchingSender) order.CallerRef { return sender.CallerRef })
-	for _, block := range blocks {
-		draft, _ := commandline.ReadAction(block.Action) // The correction is thus the one that the command makes.
-		data, err := encodeCorrection(correction.Correction{Kind: draft.Kind, Scope: draft.Scope, Params: draft.Params, Reason: "preview"})
-		if err != nil {
-			return 0, err
+	var blockOf []int // for each correction that is counted
+	for i, block := range blocks {
+		drafts, _ := commandline.ReadActions(block.Action) // The corrections are thus those that the command makes.
+		for _, draft := range drafts {
+			data, err := encodeCorrection(correction.Correction{Kind: draft.Kind, Scope: draft.Scope, Params: draft.Params, Reason: "preview"})
+			if err != nil {
+				return 0, err
+			}
+			q.Candidates = append(q.Candidates, order.Candidate{Subject: slices.Index(job.parts, p), Correction: data})
+			blockOf = append(blockOf, i)
 		}
-		q.Candidates = append(q.Candidates, order.Candidate{Subject: slices.Index(job.parts, p), Correction: data})
 	}
 	sum, err := job.askGateways(ctx, q, skip)
 	if err != nil {
@@ -155,60 +185,43 @@ func (job *countJob) countBlocks(ctx context.Context, p *part, q order.MatchingA
 	}
 	p.counts.Matching = sum.Subjects[slices.Index(job.parts, p)].Matching // Requests may have arrived since the first round.
 	for i := range blocks {
+		blocks[i].StopsRemaining = job.gap != ""
+		blocks[i].Counts = &words.Counts{Matching: p.counts.Matching, Others: sum.Others}
+	}
+	for i := range blockOf { // The corrections of one block match different organizations, so their counts add up.
+		block := &blocks[blockOf[i]]
 		counted := &sum.Candidates[i]
 		users, _ := counted.Users.Count()
-		blocks[i].StopsRemaining = counted.StoppedRemaining > 0 || job.gap != ""
-		blocks[i].Counts = &words.Counts{
-			Matching:        p.counts.Matching,
-			MatchingStopped: counted.Stopped,
-			Users:           users,
-			Others:          sum.Others,
-			OthersAffected:  counted.OthersAffected,
-		}
+		block.StopsRemaining = block.StopsRemaining || counted.StoppedRemaining > 0
+		block.Counts.MatchingStopped += counted.Stopped
+		block.Counts.Users += users
+		block.Counts.OthersAffected += counted.OthersAffected
 	}
 	return sum.Others, nil
 }
 
-// listUserBlocks returns the block of all users among some senders. If they belong to several organizations, the block
-// of those of the largest one follows.
-func (job *countJob) listUserBlocks(senders []order.MatchingSender) []candidate {
+// listUserBlock returns the block of the users among some senders, each only in its own organization.
+func (job *countJob) listUserBlock(senders []order.MatchingSender) []candidate {
 	usersByOrg := map[string][]string{}
-	var all []string
+	count := 0
 	for _, sender := range senders {
-		if sender.User != "" {
-			usersByOrg[sender.Org] = slicesx.AppendUnique(usersByOrg[sender.Org], sender.User)
-			all = slicesx.AppendUnique(all, sender.User)
-		}
-		if len(all) > advice.MaxNamedCallers {
-			return nil
+		if sender.User != "" && !slices.Contains(usersByOrg[sender.Org], sender.User) {
+			usersByOrg[sender.Org] = append(usersByOrg[sender.Org], sender.User)
+			count++
 		}
 	}
-	if len(all) == 0 {
+	if count == 0 || count > advice.MaxNamedCallers {
 		return nil
 	}
-	orgs := slices.Sorted(maps.Keys(usersByOrg))
-	blocks := []candidate{job.newUserBlock(all, orgs)}
-	if len(orgs) > 1 {
-		largest := slices.MaxFunc(orgs, func(a, b string) int { return cmp.Compare(len(usersByOrg[a]), len(usersByOrg[b])) })
-		blocks = append(blocks, job.newUserBlock(usersByOrg[largest], []string{largest}))
+	users := "user"
+	if count > 1 {
+		users = words.Plural(int64(count), "user")
 	}
-	return blocks
-}
-
-func (job *countJob) newUserBlock(users, orgs []string) candidate {
-	action := words.Block.New().Condition("user", slices.Sorted(slices.Values(users))...)
-	if !slices.Contains(orgs, "") {
-		action = action.Conditions("org", orgs...)
-	}
-	senders := "user"
-	if len(users) > 1 {
-		senders = words.Plural(int64(len(users)), "user")
-	}
-	return candidate{
-		Says:       job.qualify("block the " + senders + " who sent this prompt"),
-		Action:     action,
-		Bystanders: "users who have the same names in other organizations",
-	}
+	return []candidate{{
+		Says:       job.qualify("block the " + users + " who sent this prompt"),
+		Action:     words.Block.New().UsersByOrg(usersByOrg),
+		Bystanders: "users who have the same names in other organizations", // Only a user without an organization has any.
+	}}
 }
 
 // listKeyBlock returns the block of the API keys of some senders.

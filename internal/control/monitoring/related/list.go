@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
@@ -96,11 +97,17 @@ func (c *Service) createLists(cl *core.Call, x api.NewLikeList, w *search) (api.
 	}
 	if len(orgs) <= mostOrgs && !orgs[""] {
 		v.Orgs = slices.Sorted(maps.Keys(orgs))
-		if len(orgs) > 1 && len(users) > 0 {
-			w.note("List %s spans %d organizations, so blocking it also blocks unrelated users who have the same name in another of them. To avoid that, create one list per organization with --org.", x.Name, len(orgs))
+	}
+	if len(orgs) > 1 { // Otherwise the block names the one organization.
+		clear(users)
+		for _, m := range found {
+			if m.User != "" {
+				users[correction.JoinPair(m.Org, m.User)] = true
+			}
 		}
-	} else if len(users) > 0 {
-		w.note("Blocking list %s also blocks users who have the same name in other organizations.", x.Name)
+	}
+	if slices.ContainsFunc(found, func(m api.ListedCaller) bool { return m.User != "" && m.Org == "" }) {
+		w.note("Some users of list %s have no organization, so blocking it also blocks users who have the same name in any organization.", x.Name)
 	}
 	if left := int64(len(found)) - v.Callers; left > 0 {
 		w.note("The list omits %d of the callers, because they have neither a user ID nor an API key.", left)

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 )
 
@@ -14,14 +16,15 @@ const maxNamedCopies = 5
 
 // listRemainingCopies returns the places that may still have an end user's text after the user's erasure. It names no
 // record that is hidden from the operator. The caller holds mu.
-func (c *Service) listRemainingCopies(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
+func (c *Service) listRemainingCopies(s *state.State, op *state.Operator, org, user string) []api.RemainingCopy {
 	outside := api.RemainingCopy{Kind: api.RemainsOutside, Detail: "Earlier backups, downloads and exports keep what they have. Andon repeats the erasure if you restore a backup."}
 	return slices.Concat(
 		c.findStoredRequests(s, user),
 		c.findAbsentGateways(),
-		findSystemPrompts(s, op, user),
-		findReplays(s, op, user),
+		findSystemPrompts(s, op, org, user),
+		findReplays(s, op, org, user),
 		c.findPausedSessions(s),
+		c.findNamesInLedger(s, op, user),
 		[]api.RemainingCopy{outside},
 	)
 }
@@ -54,7 +57,7 @@ func (c *Service) findAbsentGateways() []api.RemainingCopy {
 
 // findSystemPrompts reports that snapshots have system prompts without saying whose they are, so any may have
 // the user's. Those that were taken for the user's sessions are named.
-func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
+func findSystemPrompts(s *state.State, op *state.Operator, org, user string) []api.RemainingCopy {
 	hasPrompts := func(id string) bool {
 		return s.Retention.Erased[id] == nil && s.Retention.Redacted[id] == nil && !s.Retention.Bare[id]
 	}
@@ -73,7 +76,7 @@ func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.Re
 		return nil
 	}
 	var ids []string
-	isOfUser := func(file api.EvidenceTranscript) bool { return slices.Contains(file.Users, user) }
+	isOfUser := func(file api.EvidenceTranscript) bool { return file.IsOf(org, user) }
 	for x := range s.Evidence.WithTranscripts() {
 		if hasPrompts(x.ID) && !x.PromptsErasable && slices.ContainsFunc(x.Transcripts, isOfUser) && !s.HiddenFrom(op, s.IncidentOfEvidence(x)) {
 			ids = append(ids, x.ID)
@@ -88,13 +91,13 @@ func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.Re
 }
 
 // findReplays returns the evals that may have recorded requests of a user, except those that the erasure deletes at once.
-func findReplays(s *state.State, op *state.Operator, user string) (copies []api.RemainingCopy) {
+func findReplays(s *state.State, op *state.Operator, org, user string) (copies []api.RemainingCopy) {
 	isAnyHidden := false
 	for _, eval := range s.Evaluations.All() {
-		if !eval.MayHaveTextOf(user) || !correct.EvalFile(s, eval).RemovedAt.IsZero() {
+		if !eval.MayHaveTextOf(org, user) || !correct.EvalFile(s, eval).RemovedAt.IsZero() {
 			continue
 		}
-		isOfUser := slices.Contains(eval.Recorded.Users, user)
+		isOfUser := eval.Recorded.Has(org, user)
 		if isOfUser && !correct.MustKeepEvalFile(s, eval) {
 			continue
 		}
@@ -132,4 +135,34 @@ func (c *Service) findPausedSessions(s *state.State) []api.RemainingCopy {
 	slices.Sort(ids)
 	detail := "The steps of paused sessions, which may be the user's, stay in memory until these pauses end: " + words.Few(ids, maxNamedCopies) + "."
 	return []api.RemainingCopy{{Kind: api.RemainsInPause, IDs: ids, Detail: detail}}
+}
+
+// findNamesInLedger names the corrections, API keys and signals whose entries have a user's name instead of the
+// pseudonym. The caller holds mu.
+func (c *Service) findNamesInLedger(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
+	isUser := c.recognizeUser(user)
+	isName := func(name string) bool { return name != "" && !correction.IsPseudonym(name) && isUser(name) }
+	var ids []string
+	for r := range s.CorrectionsFrom(0) {
+		if slices.ContainsFunc(effect.ListNamedUsers(&r.Correction), isName) && !s.HiddenFrom(op, r.ID) {
+			ids = append(ids, r.ID)
+		}
+	}
+	for _, key := range s.KeyList {
+		if isName(key.User) {
+			ids = append(ids, key.ID)
+		}
+	}
+	book := s.Book()
+	reader := s.ReaderOf(op)
+	for i := range book.CountSignals() {
+		if signal := book.SignalAt(i); slices.ContainsFunc(signal.Subject.Users, isName) && book.SeesSignal(reader, signal) {
+			ids = append(ids, signal.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	detail := "The audit log cannot be changed, and has the user's name in its entries about " + words.Few(ids, maxNamedCopies) + "."
+	return []api.RemainingCopy{{Kind: api.RemainsInLedger, IDs: ids, Detail: detail}}
 }

@@ -72,6 +72,10 @@ func (c *Service) onTerms(m bus.Msg) {
 		c.Answer(m, c.readFingerprint(context.Background(), q.Fingerprint))
 		return
 	}
+	if q.WantsPseudonymKey && c.Cfg.Pseudonyms != nil {
+		c.Answer(m, core.Body(order.TraitTerms{PseudonymKey: c.Cfg.Pseudonyms.Key()}))
+		return
+	}
 	now := c.Cfg.Now()
 	secret, err := c.key.current(c.Cfg.Store, now)
 	if secret == nil {
@@ -81,10 +85,17 @@ func (c *Service) onTerms(m bus.Msg) {
 		c.Log.Error("cannot use the stored key for prompt fingerprints, so searches for related callers will miss prompts from before a restart", "file", store.Locate(c.Cfg.Store, keyFile), "error", err)
 	}
 	t := core.Read(c.Core, func(s *state.State) order.TraitTerms {
-		return order.TraitTerms{MarkKey: secret, Keep: int64(keep(s, c.RecordTime(s)) / time.Second), Erased: s.Disclosures.Erasures()}
+		now := c.RecordTime(s)
+		return order.TraitTerms{
+			MarkKey: secret,
+			Keep:    int64(keep(s, now) / time.Second),
+			Erased:  s.Disclosures.Erasures(),
+			Held:    s.LegalHoldsAt(c.EarliestNow()).ListHeldPeriods(),
+		}
 	})
 	last := t.Erased[max(len(t.Erased)-1, 0):] // the list only grows, except in a restored ledger
-	if t.Version = fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, secret, t.Keep, len(t.Erased), last))); t.Version == q.Have {
+	t.Version = fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, secret, t.Keep, len(t.Erased), last, t.Held)))
+	if t.Version == q.Have {
 		t = order.TraitTerms{Version: t.Version}
 	}
 	t.Receipt = c.countSenders(q.Senders, now)

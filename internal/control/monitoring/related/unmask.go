@@ -3,7 +3,6 @@ package related
 import (
 	"cmp"
 	"encoding/json/jsontext"
-	"errors"
 	"fmt"
 	"time"
 
@@ -116,56 +115,4 @@ func entry[Body any](kind string) core.Action {
 		b, err := api.Read[Body](what)
 		return []core.Draft{{Kind: kind, Body: b}}, err
 	}
-}
-
-// draftErasure drafts the erasure of an end user, unless a legal hold protects the user's data.
-func (c *Service) draftErasure(s *state.State, _ *state.Operator, b disclosure.Erased, _ time.Time) ([]core.Draft, error) {
-	pseudonyms := c.Cfg.Pseudonyms
-	isUser := func(name string) bool {
-		folded := correction.FoldUser(name)
-		return folded == b.User || "~"+folded == b.User || pseudonyms != nil && pseudonyms.Of(folded) == b.User
-	}
-	if err := state.RefuseUnderHold(s.FindLegalHoldOnUser(isUser), "the data of user "+b.User); err != nil {
-		return nil, err
-	}
-	return []core.Draft{{Kind: disclosure.TypeErased, Body: b}}, nil
-}
-
-// eraseUser erases the name, the traits, the fingerprints and the transcripts of a user, and names the copies that remain.
-func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasure, error) {
-	user, _, err := c.pseudonymOf(x.User)
-	if err != nil {
-		return api.UserErasure{}, err
-	}
-	if err := api.ReasonGiven(x.Reason); err != nil {
-		return api.UserErasure{}, err
-	}
-	if err := cl.StepUp("erase a user"); err != nil {
-		return api.UserErasure{}, err
-	}
-	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
-		return core.Wanted{
-			Question: authority.Question{Act: authority.Unmask},
-			Do:       "erase_user",
-			Subject:  user,
-			Says:     "erase the name, traits and transcripts of " + user,
-			What:     disclosure.Erased{User: user, Reason: x.Reason},
-			Reason:   x.Reason,
-		}, nil
-	})
-	pending, isPending := errors.AsType[*core.PendingError](err)
-	if err != nil && !isPending {
-		return api.UserErasure{}, err
-	}
-	if !isPending {
-		c.RequestStore.AwaitErasure(cl.R.Context(), user)
-	}
-	remains := core.Read(c.Core, func(s *state.State) []api.RemainingCopy { return c.listRemainingCopies(s, cl.Op, user) })
-	if !isPending {
-		return api.UserErasure{User: user, Remains: remains}, nil
-	}
-	for _, remaining := range remains {
-		pending.Warnings = append(pending.Warnings, api.Warning{Code: "copy_remains", Detail: remaining.Detail})
-	}
-	return api.UserErasure{}, err
 }

@@ -27,19 +27,12 @@ func (s *Store) Erase(users []order.ErasedUser) error {
 	if failed := s.reloadUnsure(); failed != nil {
 		return failed
 	}
-	var erased map[string]time.Time
 	closed := s.closed()
 	for _, g := range closed {
 		if g.Erased.Equal(newest) {
 			continue
 		}
-		if erased == nil {
-			erased = map[string]time.Time{}
-			for _, u := range users {
-				erased[u.User] = u.At
-			}
-		}
-		err = errors.Join(err, s.eraseIn(g, erased, newest))
+		err = errors.Join(err, s.eraseIn(g, users, newest))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot erase users from the signal log: %w", err)
@@ -64,15 +57,16 @@ func (s *Store) closeFor(erasure time.Time) error {
 }
 
 // eraseIn erases users from a closed file, and notes that in its summary. rewrite is held.
-func (s *Store) eraseIn(g *segment, erased map[string]time.Time, newest time.Time) error {
+func (s *Store) eraseIn(g *segment, users []order.ErasedUser, newest time.Time) error {
 	data, err := s.readFile(g.name()+logSuffix, g.Size)
-	if err == nil && mentions(data, erased) {
+	if err == nil && mentions(data, users) {
+		erased := order.IndexErasedUsers(users)
 		err = s.replace(g, func(stored iter.Seq[Record]) []Record {
 			records := slices.Collect(stored)
 			for i := range records {
 				r := &records[i]
 				had := len(r.Subject.Users)
-				r.Subject.Users = slices.DeleteFunc(r.Subject.Users, func(user string) bool { return !r.ObservedAt.After(erased[user]) })
+				r.Subject.Users = slices.DeleteFunc(r.Subject.Users, func(user string) bool { return erased.CoversInAny(r.Subject.Orgs, user, r.ObservedAt) })
 				if len(r.Subject.Users) < had {
 					r.Subject.Sessions, r.Request = nil, ""
 				}
@@ -93,7 +87,11 @@ func (s *Store) eraseIn(g *segment, erased map[string]time.Time, newest time.Tim
 }
 
 // mentions reports whether the lines of a file have one of these pseudonyms as a text.
-func mentions(data []byte, users map[string]time.Time) bool {
+func mentions(data []byte, users []order.ErasedUser) bool {
+	isErased := map[string]bool{}
+	for _, e := range users {
+		isErased[e.User] = true
+	}
 	for {
 		i := bytes.Index(data, []byte(`"~`))
 		if i < 0 {
@@ -101,7 +99,7 @@ func mentions(data []byte, users map[string]time.Time) bool {
 		}
 		var user []byte
 		user, data, _ = bytes.Cut(data[i+1:], []byte(`"`))
-		if _, ok := users[string(user)]; ok {
+		if isErased[string(user)] {
 			return true
 		}
 	}

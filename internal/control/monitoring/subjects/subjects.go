@@ -200,7 +200,9 @@ func groupCallers(named []incident.Subject) (grouped []Subject) {
 		}
 	}
 	if len(users) > 0 {
-		grouped = append(grouped, Subject{Callers: incident.Common(users)})
+		for _, callers := range incident.JoinByOrg(users) {
+			grouped = append(grouped, Subject{Callers: callers})
+		}
 	}
 	if len(keys) > 0 {
 		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: keys}})

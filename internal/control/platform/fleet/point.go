@@ -41,6 +41,7 @@ func (c *Service) renewLease(s *state.State, b order.Beat) order.Lease {
 	}
 	lease.ModeRecorded = p.FindRecordedMode(s)
 	lease.SharesJobs = true
+	lease.KeepsRawIDs = lease.Protocol != 0 && !s.Fleet.SealsIDs && len(c.registry.ListOlder(order.SealedIDsProtocol)) > 0
 	lease.StoresRequests = c.registry.StoresRequests() && p.RecordsRequests()
 	lease.Unwatched = selectReportedStages(p, c.above.ListUnwatchedStages())
 	if b.Knows != nil && b.Knows.Failover {

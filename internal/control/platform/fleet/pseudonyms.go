@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/order"
 )
 
@@ -76,6 +77,13 @@ func (c *Service) PseudonymWarnings(s *state.State, cor *correction.Correction) 
 		if len(out) == 0 && correction.IsPseudonym("~"+u) {
 			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is treated as a user name. If you meant a user's pseudonym, write ~%s.", u, u)})
 		}
+	}
+	hasName := slices.ContainsFunc(effect.ListNamedUsers(cor), func(user string) bool {
+		return !correction.IsPseudonym(user) && !correction.IsExactPseudonym(user)
+	})
+	if others := c.registry.ListWithOtherKey(); c.Cfg.PseudonymizeUsers && hasName && len(others) > 0 {
+		detail := "The correction applies by name, which stays in the audit log, because " + Each(others) + " has another pseudonym key. To fix this, " + sameKey + "."
+		out = append(out, api.Warning{Code: "pseudonym_key", Detail: detail})
 	}
 	if names := c.liveNames(func(p *registry.Point) bool { return c.otherKey(s, p, cor) != "" }); names != "" {
 		out = append(out, api.Warning{Code: "pseudonym_key", Detail: "These users are not recognized on " + names + ", because their pseudonyms were made with a different key. To fix this, " + sameKey + "."})

@@ -58,6 +58,7 @@ type Point struct {
 	Notice        string // any problem other than Err
 	UpstreamsDown bool   // The notice says only that upstreams cannot be reached.
 	HasBadKeyFile bool   // It uses an earlier provider key than that in a key_file.
+	DeletesHeld   bool   // It lacks the disk space for the records under a legal hold.
 
 	LacksIssuerKeys bool // It cannot get the keys of a token issuer.
 
@@ -154,6 +155,9 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 	}
 	if p.HasBadKeyFile {
 		add(entry.TroubleKeyFile, p.Notice)
+	}
+	if p.DeletesHeld {
+		add(entry.TroubleHold, p.Notice)
 	}
 	if p.LacksIssuerKeys {
 		add(entry.TroubleIssuer, p.Notice)

@@ -61,13 +61,27 @@ func (c *Service) Pseudonyms() core.Pseudonyms {
 	return nil
 }
 
+// ListWithOtherKey names the connected gateways whose pseudonyms differ from the control plane's. The caller holds mu.
+func (c *Service) ListWithOtherKey() (names []string) {
+	own := c.Cfg.Pseudonyms
+	if own == nil || !c.mixedKeys && cmp.Or(c.firstKey, own.ID()) == own.ID() {
+		return nil
+	}
+	for _, p := range c.Live() {
+		if key := p.PseudonymKey(); key != "" && key != own.ID() {
+			names = append(names, p.Gateway)
+		}
+	}
+	return names
+}
+
 // Pseudonymizer returns what keeps user IDs out of the ledger, or nil if that is turned off.
 func (c *Service) Pseudonymizer() *core.Pseudonymizer {
 	if !c.Cfg.PseudonymizeUsers {
 		return nil
 	}
 	isShared := func() bool {
-		return core.Read(c.Core, func(*state.State) bool { return c.Pseudonyms() != nil })
+		return core.Read(c.Core, func(*state.State) bool { return len(c.ListWithOtherKey()) == 0 })
 	}
 	return &core.Pseudonymizer{Own: c.Cfg.Pseudonyms, IsShared: isShared, ListScoped: c.listScopedUsers}
 }

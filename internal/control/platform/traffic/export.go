@@ -69,6 +69,7 @@ func (c *Service) Export(cl *core.Call) error {
 // writeRound sends a round's requests at once, and the progress if the client has asked for it. It sends the response's
 // header even if nothing has matched so far, because clients wait only a minute for that.
 func (x *export) writeRound(cl *core.Call, w io.Writer, page []order.RecordedRequest) error {
+	page = core.ConcealStoredIDs(cl.Op, page)
 	x.concealRequests(cl.Op, page)
 	for i := range page {
 		if err := writeLine(w, &page[i]); err != nil {
@@ -265,8 +266,8 @@ func (c *Service) concealRequests(op *state.Operator, page []order.RecordedReque
 }
 
 // concealErased removes what identifies the user of a request, if that user has since been erased.
-func concealErased(r *order.RecordedRequest, erased map[string]time.Time) {
-	if !r.At.Before(erased[order.Pseudonym(r.User)]) {
+func concealErased(r *order.RecordedRequest, erased order.ErasedUsers) {
+	if !erased.Covers(r.Org, r.User, r.At) {
 		return
 	}
 	r.User = ""

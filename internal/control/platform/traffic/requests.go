@@ -97,6 +97,7 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 		return nil, err
 	}
 	v := *shared
+	v.Requests = core.ConcealStoredIDs(cl.Op, v.Requests)
 	c.viewNamed(cl.Op, &v)
 	return &v, nil
 }

@@ -146,7 +146,7 @@ func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *
 	}
 	erased := c.mapErasures()
 	user, _ := c.findUser(ask.Who)
-	ask.Cutoff = erased[user]
+	ask.Cutoff = erased.FindLast(ask.Org, order.ParsePseudonym(user))
 	ask.FilesSince = c.findStart(recordQuery{ask: ask})
 	a, err := read(store)
 	if err != nil {
@@ -156,7 +156,7 @@ func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *
 		concealErased(&a.Requests[i], erased)
 	}
 	for i, caller := range a.Callers {
-		if caller.Last.Before(erased[order.Pseudonym(caller.User)]) {
+		if erased.Covers(caller.Org, caller.User, caller.Last) {
 			a.Callers[i].User = ""
 		}
 	}
@@ -166,8 +166,8 @@ func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *
 }
 
 // mapErasures returns when each pseudonym was last erased.
-func (c *Service) mapErasures() map[string]time.Time {
-	return core.Read(c.Core, func(s *state.State) map[string]time.Time { return s.Disclosures.MapErasures() })
+func (c *Service) mapErasures() order.ErasedUsers {
+	return core.Read(c.Core, func(s *state.State) order.ErasedUsers { return s.Disclosures.MapErasures() })
 }
 
 // setStoreExtent says in an answer of ClickHouse from when it is complete, unless its search has stopped early.

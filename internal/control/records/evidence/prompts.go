@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -41,10 +40,19 @@ func (p *recordedPrompt) listUsers() (users []string) {
 	return slicesx.SortUnique(users)
 }
 
+// findOrg returns the organization of the prompt's users, or "" if they have none or several.
+func (p *recordedPrompt) findOrg() string {
+	org := p.reports[0].Org
+	if slices.ContainsFunc(p.reports, func(report *order.SnapshotPrompt) bool { return report.Org != org }) {
+		return ""
+	}
+	return org
+}
+
 // isErased reports whether one of the prompt's users was erased, which its gateway did not know yet.
-func (p *recordedPrompt) isErased(erasures map[string]time.Time) bool {
+func (p *recordedPrompt) isErased(erasures order.ErasedUsers) bool {
 	return slices.ContainsFunc(p.reports, func(report *order.SnapshotPrompt) bool {
-		return report.Users != nil && slices.ContainsFunc(*report.Users, func(user string) bool { return report.First.Before(erasures[user]) })
+		return report.Users != nil && slices.ContainsFunc(*report.Users, func(user string) bool { return erasures.Covers(report.Org, user, report.First) })
 	})
 }
 
@@ -118,7 +126,7 @@ func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTransc
 		doc.dropTexts()
 	}
 	isErasable = (len(recording) > 0 || !isRequested) && len(doc.Texts) == 0
-	erasures := core.Read(c.Core, func(s *state.State) map[string]time.Time { return s.Disclosures.MapErasures() })
+	erasures := core.Read(c.Core, func(s *state.State) order.ErasedUsers { return s.Disclosures.MapErasures() })
 	byUsers := map[string][]*recordedPrompt{}
 	for _, p := range prompts {
 		switch {
@@ -127,7 +135,7 @@ func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTransc
 		case p.isErased(erasures):
 			p.explain("its end user was erased")
 		default:
-			users := strings.Join(p.listUsers(), " ")
+			users := strings.Join(append(p.listUsers(), p.findOrg()), " ")
 			byUsers[users] = append(byUsers[users], p)
 			namesUsers := slices.ContainsFunc(p.reports, func(report *order.SnapshotPrompt) bool { return report.Users != nil })
 			isErasable = isErasable && namesUsers
@@ -161,5 +169,6 @@ func (c *Service) keepPrompts(prompts []*recordedPrompt, kept *keptTranscripts, 
 		text := sensitive.ReplacePasswords("", p.text)
 		return order.TranscriptStep{At: p.reports[0].First, Session: api.SystemPromptsSession, Model: p.model, Kind: "system", Text: text}
 	})
-	return c.storeFile(api.EvidenceTranscript{Session: api.SystemPromptsSession, SystemPrompts: true, Users: prompts[0].listUsers()}, steps, kept)
+	file := api.EvidenceTranscript{Session: api.SystemPromptsSession, SystemPrompts: true, Org: prompts[0].findOrg(), Users: prompts[0].listUsers()}
+	return c.storeFile(file, steps, kept)
 }

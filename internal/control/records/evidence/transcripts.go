@@ -214,7 +214,7 @@ func (c *Service) storeFile(file api.EvidenceTranscript, steps []order.Transcrip
 // checkErasures returns an error if an end user of the transcripts was erased while they were collected.
 func (k *keptTranscripts) checkErasures(s *state.State) error {
 	for _, erased := range s.Disclosures.Erasures()[k.erasures:] {
-		if slices.ContainsFunc(k.files, func(f api.EvidenceTranscript) bool { return slices.Contains(f.Users, erased.User) }) {
+		if slices.ContainsFunc(k.files, func(f api.EvidenceTranscript) bool { return f.IsOf(erased.Org, erased.User) }) {
 			return api.NewProblem("unavailable", "The evidence snapshot was not saved, because an end user of its sessions was erased meanwhile. Try again.")
 		}
 	}

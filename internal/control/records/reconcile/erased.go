@@ -138,8 +138,8 @@ func draftUserErasures(s *state.State, users []order.ErasedUser) (drafts []core.
 	recorded := s.Disclosures.MapErasures()
 	byTime := func(a, b order.ErasedUser) int { return a.At.Compare(b.At) }
 	for _, e := range slices.SortedFunc(slices.Values(users), byTime) {
-		if e.At.After(recorded[e.User]) {
-			body := disclosure.Erased{User: e.User, Reason: "a restored backup lacked this erasure", FirstAt: e.At}
+		if e.At.After(recorded.FindLast(e.Org, order.ParsePseudonym(e.User))) {
+			body := disclosure.Erased{User: e.User, Org: e.Org, Reason: "a restored backup lacked this erasure", FirstAt: e.At}
 			drafts = append(drafts, core.Draft{Kind: disclosure.TypeErased, Body: body})
 		}
 	}

@@ -64,17 +64,13 @@ func (c *Service) orderKeys() []order.PublicKey {
 
 // sealUsers keeps the user IDs of recovered API keys out of the ledger, if that is turned on. The disk of an early
 // release has them in plain text. The caller must not hold mu.
-func (c *Service) sealUsers(keys []order.Key) (err error) {
+func (c *Service) sealUsers(keys []order.Key) {
 	pseudonymizer := c.registry.Pseudonymizer()
-	if pseudonymizer == nil || pseudonymizer.Own == nil || !pseudonymizer.IsShared() {
-		return nil // Recovering the gateway's restrictions must not fail.
-	}
-	for i := 0; i < len(keys) && err == nil; i++ {
+	for i := range keys {
 		if keys[i].SealedUser == "" {
-			keys[i], err = pseudonymizer.SealKey(keys[i])
+			keys[i] = pseudonymizer.SealKey(keys[i])
 		}
 	}
-	return err
 }
 
 // recoverFrom writes a gateway's state to the ledger as far as the ledger has lost it.
@@ -106,9 +102,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 			return nil, nil
 		}
 		b = forgotten(s, &held, gateway, c.EarliestNow())
-		if err := c.sealUsers(b.Keys); err != nil {
-			return nil, err
-		}
+		c.sealUsers(b.Keys)
 		weight := 0
 		for i := range b.Corrections {
 			if _, err := correction.Compile(b.Corrections[i : i+1]); err != nil {

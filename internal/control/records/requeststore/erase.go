@@ -9,7 +9,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/record"
-	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -29,7 +28,7 @@ func (c *Service) listErasures() []order.ErasedUser {
 func (c *Service) insertRows(ctx context.Context, rows []record.Row) error {
 	c.inserting <- struct{}{}
 	defer func() { <-c.inserting }()
-	warehouse.NewErasures(c.listErasures()).EraseRows(rows)
+	record.EraseRows(rows, order.IndexErasedUsers(c.listErasures()))
 	return c.store.Insert(ctx, rows)
 }
 
@@ -50,7 +49,7 @@ func (c *Service) runErasure(ctx context.Context) {
 
 // eraseUsers makes one pass of runErasure.
 func (c *Service) eraseUsers(ctx context.Context) error {
-	all := warehouse.NewErasures(c.listErasures())
+	all := order.IndexErasedUsers(c.listErasures())
 	if len(all) == 0 {
 		return nil
 	}
@@ -83,7 +82,7 @@ func (c *Service) eraseUsers(ctx context.Context) error {
 
 // confirmErasures replaces the erasures that ClickHouse is known to have finished, unless a second server may have
 // records of its own.
-func (c *Service) confirmErasures(ctx context.Context, finished warehouse.Erasures) error {
+func (c *Service) confirmErasures(ctx context.Context, finished order.ErasedUsers) error {
 	if err := c.store.CheckServers(ctx); err != nil {
 		return err
 	}
@@ -101,7 +100,7 @@ func (c *Service) ListPendingErasures(s *state.State) (users []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range s.Disclosures.Erasures() {
-		if !c.erased.Includes(e) {
+		if c.erased[e.Whom()].Before(e.At) {
 			users = append(users, e.User)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/clickhouse"
+	"andon/order"
 )
 
 var (
@@ -47,15 +48,15 @@ type Service struct {
 	saved       *savedServer         // nil until it has been read
 
 	// Only the job of erasure uses this field. It has the erasures that ClickHouse has begun, but not confirmed.
-	begun warehouse.Erasures
+	begun order.ErasedUsers
 
 	mu         sync.Mutex // It guards the fields below, and is taken after the state's lock.
 	unreadable error      // why ClickHouse cannot answer questions; nil: it can
 	disks      diskTable  // Only the job of delivery changes it, so that job reads it without the lock.
 	health     health
 
-	erased        warehouse.Erasures // those that ClickHouse has finished
-	deletedBefore time.Time          // see DeletedBefore
+	erased        order.ErasedUsers // those that ClickHouse has finished
+	deletedBefore time.Time         // see DeletedBefore
 }
 
 // New returns the service. It does not connect yet.

@@ -102,7 +102,7 @@ func (c *Service) placeLegalHold(cl *core.Call, b api.NewRecordHold) (api.Record
 		return api.RecordHold{}, err
 	}
 	placed := c.showHold(id)
-	placed.NotKept = core.Read(c.Core, func(s *state.State) string { return c.describeNotKept(s, placed.Of) })
+	placed.NotKept = core.Read(c.Core, func(s *state.State) string { return describeNotKept(s, placed.Of) })
 	return placed, nil
 }
 

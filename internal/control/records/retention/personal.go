@@ -36,6 +36,9 @@ func findOwners(s *state.State, commitment string) []state.Deletable {
 			return owners
 		}
 	}
+	if signal := s.Book().FindSignalWithText(commitment); signal != nil {
+		return []state.Deletable{{Class: "incidents", Incident: s.Book().Case(signal.Case).Incident}}
+	}
 	for x := range retainedThings(s) {
 		if slices.Contains(x.values, commitment) {
 			return []state.Deletable{x.deletable()}

@@ -87,21 +87,17 @@ func (c *Service) describeStore(s *state.State, op *state.Operator, now time.Tim
 func keepsAllRequests(subject string) bool { return subject == everything || subject == "requests" }
 
 // describeNotKept names the records that a legal hold on a subject does not protect.
-func (c *Service) describeNotKept(s *state.State, subject string) string {
-	const lost = "These still expire, and are lost when a gateway is replaced without its disk. "
-	if !c.requests.IsOn() {
-		return "A legal hold does not keep what only gateways have: request records, transcripts and callers' traits. " +
-			lost + "Export the requests that you need, and save transcripts in an evidence snapshot."
-	}
-	const atGateways = "A legal hold does not keep what only gateways have: transcripts, callers' traits and undelivered request records. " +
-		lost + "Save transcripts in an evidence snapshot."
-	if keepsAllRequests(subject) {
-		return "This hold keeps all request records in ClickHouse. " + atGateways
-	}
-	kept := "This hold keeps no request records in ClickHouse. "
+func describeNotKept(s *state.State, subject string) string {
+	const lostWithDisk = "A gateway that is replaced without its disk still loses what it has, so save transcripts in an evidence snapshot."
 	first, _, isIncident := s.FindHeldPeriod(subject)
-	if isIncident {
-		kept = "In ClickHouse, this hold keeps only the request records from " + first.UTC().Format(time.DateOnly) + " until the day on which the incident is closed. "
+	switch {
+	case keepsAllRequests(subject):
+		return "This hold keeps all request records and transcripts. " + lostWithDisk
+	case state.IsHeldAtGateways(subject):
+		return "This hold keeps all transcripts, but no request records in ClickHouse. " + lostWithDisk
+	case isIncident:
+		return "This hold keeps only the request records and transcripts from " + first.UTC().Format(time.DateOnly) +
+			" until the incident is closed. To keep all of them, place a hold on requests. " + lostWithDisk
 	}
-	return kept + "To keep all of them, place a hold on requests. " + atGateways
+	return "This hold keeps no request records, and no transcripts at gateways. To keep them, place a hold on requests."
 }

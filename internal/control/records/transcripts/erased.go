@@ -2,7 +2,6 @@ package transcripts
 
 import (
 	"slices"
-	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -16,16 +15,16 @@ import (
 
 var erasedGap = api.MissingRecord{Why: "a session of an erased end user is left out"}
 
-func (c *Service) mapErasures() map[string]time.Time {
-	return core.Read(c.Core, func(s *state.State) map[string]time.Time { return s.Disclosures.MapErasures() })
+func (c *Service) mapErasures() order.ErasedUsers {
+	return core.Read(c.Core, func(s *state.State) order.ErasedUsers { return s.Disclosures.MapErasures() })
 }
 
 // dropErased removes the sessions in which a user has a step from before their erasure, as gateways are about to do.
-func (all *Collected) dropErased(erasures map[string]time.Time) {
+func (all *Collected) dropErased(erasures order.ErasedUsers) {
 	erased := map[correction.Session]bool{}
 	for i := range all.Steps {
 		step := &all.Steps[i]
-		if step.At.Before(erasures[step.User]) {
+		if erasures.Covers(step.Org, step.User, step.At) {
 			erased[correction.Session{Org: step.Org, ID: step.Session}] = true
 		}
 	}
@@ -39,6 +38,6 @@ func (all *Collected) dropErased(erasures map[string]time.Time) {
 }
 
 // isErased reports whether an end user of a request's session was erased after the request.
-func isErased(r *order.RebuiltRequest, erasures map[string]time.Time) bool {
-	return r.Origin != nil && slices.ContainsFunc(r.Origin.Users, func(user string) bool { return r.Origin.At.Before(erasures[user]) })
+func isErased(r *order.RebuiltRequest, erasures order.ErasedUsers) bool {
+	return r.Origin != nil && slices.ContainsFunc(r.Origin.Users, func(user string) bool { return erasures.Covers(r.Origin.Org, user, r.Origin.At) })
 }

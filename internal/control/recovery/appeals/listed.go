@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
@@ -56,7 +57,11 @@ func valueOn(l *state.ListRecord, call *api.AppealedCall) string {
 	if l == nil {
 		return ""
 	}
-	return namedlist.ValueOf(l.Dimension, call)
+	value := namedlist.ValueOf(l.Dimension, call)
+	if l.Body.HasPairs && value != "" {
+		return correction.JoinPair(call.Org, value)
+	}
+	return value
 }
 
 // checkLists brings the answers up to date. The caller must not hold mu.

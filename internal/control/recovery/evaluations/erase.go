@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/order"
 )
 
 const erasurePoll = time.Second
@@ -45,7 +46,7 @@ func (c *Service) deleteErasedReplays(ctx context.Context) error {
 
 // listErasedReplays returns the evals whose files have requests of a user who was erased later, and can be deleted now.
 func listErasedReplays(s *state.State) (due []*evaluation.Case) {
-	var erasedAt map[string]time.Time
+	var erased order.ErasedUsers
 	for _, eval := range s.Evaluations.All() {
 		if len(eval.Recorded.Users) == 0 {
 			continue
@@ -54,10 +55,10 @@ func listErasedReplays(s *state.State) (due []*evaluation.Case) {
 		if !file.RemovedAt.IsZero() {
 			continue
 		}
-		if erasedAt == nil {
-			erasedAt = s.Disclosures.MapErasures()
+		if erased == nil {
+			erased = s.Disclosures.MapErasures()
 		}
-		wasErasedSince := func(user string) bool { return !erasedAt[user].Before(file.At) }
+		wasErasedSince := func(user string) bool { return erased.CoversInAny(eval.Recorded.Orgs[user], user, file.At) }
 		if slices.ContainsFunc(eval.Recorded.Users, wasErasedSince) && !correct.MustKeepEvalFile(s, eval) {
 			due = append(due, eval)
 		}

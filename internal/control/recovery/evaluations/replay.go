@@ -60,13 +60,18 @@ func (c *Service) replayRequests(cl *core.Call, x *api.NewEvaluation) (*caseSour
 
 // listUsers returns the end users of recorded requests, so that an erasure can name the eval.
 func listUsers(requests []order.RebuiltRequest) evaluation.RecordedUsers {
-	recorded := evaluation.RecordedUsers{IsKnown: true}
+	recorded := evaluation.RecordedUsers{IsKnown: true, Orgs: map[string][]string{}}
 	for _, r := range requests {
 		if r.Origin == nil {
 			recorded.IsKnown = false
 			continue
 		}
 		recorded.Users = slicesx.Union(recorded.Users, r.Origin.Users)
+		for _, user := range r.Origin.Users {
+			if r.Origin.Org != "" {
+				recorded.Orgs[user] = slicesx.AppendUnique(recorded.Orgs[user], r.Origin.Org)
+			}
+		}
 	}
 	return recorded
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -54,6 +53,7 @@ func (b LookedUp) Text() string { return "the requests of user " + b.User + " we
 // Erased says that gateways have to delete the name, the traits and the fingerprints of a user.
 type Erased struct {
 	User   string `json:"user"`
+	Org    string `json:"org,omitempty"` // "": in every organization
 	Reason string `json:"reason"`
 
 	// FirstAt is the time of the erasure that this entry repeats, because a restored backup lacked it.
@@ -64,14 +64,22 @@ type Erased struct {
 // that out keep what the user has sent since.
 func (b Erased) Identify(e ledger.Entry) order.ErasedUser {
 	if b.FirstAt.IsZero() {
-		return order.ErasedUser{User: b.User, At: e.At.UTC()}
+		return order.ErasedUser{User: b.User, Org: b.Org, At: e.At.UTC()}
 	}
-	return order.ErasedUser{User: b.User, At: b.FirstAt.UTC()}
+	return order.ErasedUser{User: b.User, Org: b.Org, At: b.FirstAt.UTC()}
 }
 
 // Text describes the entry.
 func (b Erased) Text() string {
-	return "the name and identifying details of user " + b.User + " were erased: " + b.Reason
+	return "the name and identifying details of user " + b.NameUser() + " were erased: " + b.Reason
+}
+
+// NameUser returns the user's pseudonym, with the organization if the erasure has one.
+func (b Erased) NameUser() string {
+	if b.Org == "" {
+		return b.User
+	}
+	return b.User + " in organization " + b.Org
 }
 
 // Searched says that the entry's actor has searched the fingerprints of prompts.
@@ -184,10 +192,4 @@ func (l *Log) LookUps(operator string, now time.Time) []string {
 func (l *Log) Erasures() []order.ErasedUser { return slices.Clip(l.erased) }
 
 // MapErasures returns when each erased user was last erased.
-func (l *Log) MapErasures() map[string]time.Time {
-	last := make(map[string]time.Time, len(l.erased))
-	for _, e := range l.erased {
-		last[e.User] = timex.Later(last[e.User], e.At)
-	}
-	return last
-}
+func (l *Log) MapErasures() order.ErasedUsers { return order.IndexErasedUsers(l.erased) }

@@ -10,6 +10,14 @@ import (
 // empty if the operator has to supply one. ok is false for any other action, and for one with a value that this function
 // does not know, because the rest could be a wider correction.
 func ReadAction(action *words.Action) (n api.NewCorrection, ok bool) {
+	all, _ := ReadActions(action)
+	if len(all) != 1 {
+		return n, false
+	}
+	return all[0], true
+}
+
+func readAction(action *words.Action) (n api.NewCorrection, ok bool) {
 	switch {
 	case action.Is(words.Failover):
 		n = api.NewCorrection{Kind: correction.Stop, Params: correction.FailoverParams(), Reason: api.FailoverReason}
@@ -48,6 +56,8 @@ func setOption(n *api.NewCorrection, name, value string) bool {
 	isPromptFilter := n.Params.Filter.UsesFingerprint()
 	switch name {
 	case "preview":
+	case words.OrgUsersFlag:
+		return n.Kind == correction.Access
 	case "like":
 		return isPromptFilter
 	case "all":

@@ -105,4 +105,5 @@ type emptyList string
 
 func (l emptyList) Dimension() string     { return string(l) }
 func (emptyList) Has(string) bool         { return false }
+func (emptyList) HasPairs() bool          { return false }
 func (emptyList) HasAddr(netip.Addr) bool { return false }

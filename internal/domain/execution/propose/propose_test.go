@@ -84,8 +84,10 @@ var lists = correction.Lists{"banned": banned{}}
 
 type banned struct{}
 
-func (banned) Dimension() string       { return "users" }
-func (banned) Has(v string) bool       { return v == "u-2" }
+func (banned) Dimension() string { return "users" }
+func (banned) Has(v string) bool { return v == "u-2" }
+func (banned) HasPairs() bool    { return false }
+
 func (banned) HasAddr(netip.Addr) bool { return false }
 
 func policy(t *rapid.T, c correction.Correction) *correction.Policy {

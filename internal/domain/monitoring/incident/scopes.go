@@ -2,6 +2,7 @@ package incident
 
 import (
 	"slices"
+	"strings"
 
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
@@ -46,6 +47,28 @@ func Common(subjects []Subject) (out Subject) {
 	return out
 }
 
+// JoinByOrg is Common, except that users of different organizations get separate scopes. One scope would also cover
+// each user's namesakes in the other organizations.
+func JoinByOrg(subjects []Subject) (out []Subject) {
+	var orgs []string
+	byOrg := map[string][]Subject{}
+	for _, s := range subjects {
+		org := ""
+		if len(s.Users) > 0 {
+			org = strings.Join(s.Orgs, "\x00")
+		}
+		orgs = slicesx.AppendUnique(orgs, org)
+		byOrg[org] = append(byOrg[org], s)
+	}
+	if len(Common(subjects).Users) == 0 {
+		return []Subject{Common(subjects)}
+	}
+	for _, org := range orgs {
+		out = append(out, Common(byOrg[org]))
+	}
+	return out
+}
+
 // Scopes returns the keys, users, orgs and models of subjects as scopes that together cover each of them, the
 // narrowest first. There are several if one scope would have to drop the callers that a subject names.
 func Scopes(subjects []Subject) (out []Subject) {
@@ -58,7 +81,7 @@ func Scopes(subjects []Subject) (out []Subject) {
 	}
 	for _, g := range groups[:byNothing] {
 		if len(g) > 0 {
-			out = append(out, Common(g))
+			out = append(out, JoinByOrg(g)...)
 		}
 	}
 	return out

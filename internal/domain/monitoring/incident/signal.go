@@ -158,8 +158,9 @@ type Signal struct {
 	Count      int       // how often it was received
 	By         string
 	Case       string
-	Entry      uint64 // the newest entry with a text or data
-	words      uint64 // hash of its text and data
+	Entry      uint64   // the newest entry with a text or data
+	words      uint32   // hash of its text and data
+	Texts      []string // commitments of its erasable texts
 
 	Weight  int64 // how many observations it stands for
 	Score   *float64
@@ -193,6 +194,8 @@ type SignalReceived struct {
 	Follows  string `json:"follows,omitempty"` // if it opens its case: the earlier case with the same key
 	Overflow bool   `json:"overflow,omitzero"` // its sender has opened too many cases: see OverflowKey
 	Again    bool   `json:"again,omitzero"`    // it is a new finding in a case whose problem was acknowledged or over
+
+	Erasable ErasableText `json:"erasable,omitzero"`
 }
 
 // Type returns the entry's type.
@@ -207,6 +210,8 @@ type SignalRepeated struct {
 	Subject  Subject        `json:"subject,omitzero"`
 	Data     jsontext.Value `json:"data,omitempty"`
 	EndedAt  time.Time      `json:"ended_at,omitzero"`
+
+	Erasable ErasableText `json:"erasable,omitzero"`
 }
 
 // Type returns the entry's type.
@@ -227,8 +232,9 @@ func (x *SignalRepeated) take(b *Book, m Meta) (func(), error) {
 		if !x.EndedAt.IsZero() {
 			s.EndedAt = x.EndedAt.UTC()
 		}
-		if s.tells(&news) {
+		if s.tells(&news) || x.Erasable.Commitment != "" {
 			s.update(b, &news, m)
+			s.noteErasable(x.Erasable, m)
 		}
 	}, nil
 }
@@ -286,15 +292,15 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 func (x *SignalSpec) hasWords() bool { return x.Text != "" || len(x.Data) > 0 }
 
 // words returns a hash of the text and the data, whatever the white space in the data.
-func (x *SignalSpec) words() uint64 {
+func (x *SignalSpec) words() uint32 {
 	data := x.Data.Clone()
 	if err := data.Compact(); err != nil {
 		data = x.Data
 	}
-	h := fnv.New64a()
+	h := fnv.New32a()
 	h.Write([]byte(x.Text + "\x00"))
 	h.Write(data)
-	return h.Sum64()
+	return h.Sum32()
 }
 
 // Repetition returns the event for a signal that repeats s, with what is new about it.
@@ -359,6 +365,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 		return nil, &Error{Code: CodeState, Field: "case", Detail: "The signal cannot join case " + k.ID + ", because the case no longer accepts signals or only one of the two is an exercise."}
 	}
 	s := x.Header(m)
+	s.noteErasable(x.Erasable, m)
 	return func() {
 		if k == nil {
 			k = &Case{ID: x.Case, Title: x.Title, Status: CaseNew, Marking: x.Marking, Exercise: x.Exercise, OpenedAt: m.At, OpenedBy: m.Actor, named: true,

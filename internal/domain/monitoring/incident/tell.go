@@ -18,6 +18,7 @@ type Told struct {
 	Text       string
 	Refs       []string // ids that the text names
 	Commitment string   // of a text that is stored beside the ledger; it replaces Text
+	Citation   string   // the commitment of an outsider's text that is stored there too, and follows Text
 	Personal   bool
 	Free       bool      // all of Text is an operator's own words
 	HappenedAt time.Time // if it tells about an earlier time than that of the entry
@@ -34,6 +35,9 @@ func (t Told) Line() string {
 	}
 	return "note about " + t.HappenedAt.Format(time.RFC3339) + ": " + t.Text
 }
+
+// WithCitation returns Text, followed by the text that Citation stands for. That is empty once it is erased.
+func (t Told) WithCitation(text string) string { return told(t.Text, cite(text)).Text }
 
 // verbFirst lists the types of entries, apart from those of incidents and cases, whose text starts with a verb.
 var verbFirst = []string{
@@ -77,14 +81,18 @@ func CiteSource(source string) string {
 
 func (e *SignalReceived) Tell() Told {
 	text := "signal " + e.Signal + " arrived from " + CiteSource(e.Source)
-	return told(text+": "+cmp.Or(cite(e.Title), signaltype.One(e.SignalSpec.Type)), cite(e.Text))
+	t := told(text+": "+cmp.Or(cite(e.Title), signaltype.One(e.SignalSpec.Type)), cite(e.Text))
+	t.Citation = e.Erasable.Commitment
+	return t
 }
 
 func (e *SignalRepeated) Tell() Told {
 	if e.Title == "" {
 		return told("signal "+e.Signal+" was received again", "")
 	}
-	return told("signal "+e.Signal+" was received again: "+cite(e.Title), cite(e.Text))
+	t := told("signal "+e.Signal+" was received again: "+cite(e.Title), cite(e.Text))
+	t.Citation = e.Erasable.Commitment
+	return t
 }
 
 func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" ended", "") }

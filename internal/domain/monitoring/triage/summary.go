@@ -76,7 +76,7 @@ func LabelAction(action *words.Action) string {
 // labelBlock returns the words of a block's button. The narrowest condition names it, because the others only say where
 // those callers are.
 func labelBlock(action *words.Action) string {
-	users := len(action.List("user"))
+	users := len(action.List("user")) + len(action.List(words.OrgUsersFlag))
 	keys := len(action.List("key"))
 	switch {
 	case action.Has("session"):

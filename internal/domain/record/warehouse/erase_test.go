@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/record/recordtest"
 	"andon/internal/lib/clickhouse"
 	"andon/internal/lib/clickhouse/clickhousetest"
+	"andon/order"
 )
 
 // erasureTable is a warehouse whose rows a test can compare.
@@ -65,7 +66,7 @@ func (w erasureTable) expectRows(rows []record.Row) {
 }
 
 // eraseAndCheck erases users, of whom the table must have exactly those in present.
-func (w erasureTable) eraseAndCheck(erasures, present Erasures) {
+func (w erasureTable) eraseAndCheck(erasures, present order.ErasedUsers) {
 	w.t.Helper()
 	unfinished, err := w.FindUnfinished(w.t.Context(), erasures)
 	if err != nil || !maps.Equal(unfinished, present) {
@@ -97,19 +98,19 @@ func TestErase_RemovesWhatAGatewayRemoves(t *testing.T) {
 	rows := recorder.ListRows("gateway-1")
 	stored := newErasureTable(t, rows, rows[:200])
 
-	now := time.Now().UnixNano()
+	now := time.Now()
 	spelledTwoWays := recordtest.Pseudonyms.Number("user-1")
 	alias := recordtest.Pseudonyms.Number("user-2")
-	present := Erasures{spelledTwoWays: now, alias: now}
+	present := order.ErasedUsers{{User: spelledTwoWays}: now, {User: alias}: now}
 	erasures := maps.Clone(present)
 	for i := range uint64(maxErasedAtOnce) { // They need a second statement.
-		erasures[1<<63+i] = now
+		erasures[order.OrgUser{User: 1<<63 + i}] = now
 	}
 	stored.eraseAndCheck(erasures, present)
-	recorder.Erase(map[uint64]bool{spelledTwoWays: true, alias: true})
+	recorder.Erase(order.ErasedUsers{{User: spelledTwoWays}: {}, {User: alias}: {}})
 	stored.expectRows(recorder.ListRows("gateway-1"))
 
-	erasures.EraseRows(rows)
+	record.EraseRows(rows, erasures)
 	stored.expectRows(rows)
 }
 
@@ -119,10 +120,10 @@ func TestErase_KeepsLaterRequests(t *testing.T) {
 	rows := recordCallsToErase(start).ListRows("gateway-1")
 	stored := newErasureTable(t, rows)
 	user := recordtest.Pseudonyms.Number("user-1")
-	erasures := Erasures{user: start.Add(4 * time.Minute).UnixNano()}
+	erasures := order.ErasedUsers{{User: user}: start.Add(4 * time.Minute)}
 	stored.eraseAndCheck(erasures, erasures)
 
-	erasures.EraseRows(rows)
+	record.EraseRows(rows, erasures)
 	stored.expectRows(rows)
 	if !slices.ContainsFunc(rows, func(row record.Row) bool { return slices.Contains(row.Users, user) }) {
 		t.Error("the user was also erased from later requests")
@@ -133,6 +134,6 @@ func TestErase_CoversAGatewayWhoseClockIsAhead(t *testing.T) {
 	t.Parallel()
 	rows := recordCallsToErase(time.Now().Add(time.Hour)).ListRows("gateway-1")
 	stored := newErasureTable(t, rows)
-	erasures := Erasures{recordtest.Pseudonyms.Number("user-1"): time.Now().UnixNano()}
+	erasures := order.ErasedUsers{{User: recordtest.Pseudonyms.Number("user-1")}: time.Now()}
 	stored.eraseAndCheck(erasures, erasures)
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"andon/internal/domain/record/recordtest"
 	"andon/internal/lib/clickhouse/clickhousetest"
@@ -33,6 +34,7 @@ func TestLimits_MakeQueriesSmaller(t *testing.T) {
 	expectSameAnswer(t, "the period that it states", embedded.Requests(&order.RequestsAsk{Limit: 5, Since: partial.Since}), partial)
 	compareExports(t, &order.RequestsAsk{Limit: 3000}, embedded, reader)
 
-	erasures := Erasures{rows[0].Users[0]: math.MaxInt64, rows[7499].Users[0]: math.MaxInt64}
+	never := time.Unix(0, math.MaxInt64)
+	erasures := order.ErasedUsers{{User: rows[0].Users[0]}: never, {User: rows[7499].Users[0]}: never}
 	erasureTable{w, t}.eraseAndCheck(erasures, erasures)
 }

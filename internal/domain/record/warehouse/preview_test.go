@@ -82,8 +82,10 @@ func (f *previewFixture) failOnError(err error) {
 // listedOrgs is a named list of organizations.
 type listedOrgs []string
 
-func (listedOrgs) Dimension() string       { return "orgs" }
-func (l listedOrgs) Has(org string) bool   { return slices.Contains(l, org) }
+func (listedOrgs) Dimension() string     { return "orgs" }
+func (l listedOrgs) Has(org string) bool { return slices.Contains(l, org) }
+func (listedOrgs) HasPairs() bool        { return false }
+
 func (listedOrgs) HasAddr(netip.Addr) bool { return false }
 
 // newPreviewQuestion returns a question with nothing else in force.

@@ -51,11 +51,19 @@ type Added struct {
 type RecordedUsers struct {
 	Users   []string `json:"users,omitempty"` // pseudonyms
 	IsKnown bool     `json:"known,omitzero"`  // false: an earlier release has left users out
+
+	Orgs map[string][]string `json:"orgs,omitempty"` // by user; a user without any may be of every organization
+}
+
+// Has reports whether the users include an end user, who belongs to any organization if org is empty.
+func (r RecordedUsers) Has(org, user string) bool {
+	mayBeOfOrg := org == "" || len(r.Orgs[user]) == 0 || slices.Contains(r.Orgs[user], org)
+	return mayBeOfOrg && slices.Contains(r.Users, user)
 }
 
 // MayHaveTextOf reports whether the case's file may have a recorded request of an end user.
-func (b Added) MayHaveTextOf(user string) bool {
-	return len(b.From) > 0 && (!b.Recorded.IsKnown || slices.Contains(b.Recorded.Users, user))
+func (b Added) MayHaveTextOf(org, user string) bool {
+	return len(b.From) > 0 && (!b.Recorded.IsKnown || b.Recorded.Has(org, user))
 }
 
 // Ref returns the case's Ref.
