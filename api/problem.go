@@ -100,7 +100,7 @@ func RequireConsent(findings []Warning, accepted []string) error {
 	details := slicesx.Map(open, func(w Warning) string { return w.Detail })
 	p := NewProblem("needs_consent", "Nothing has changed. "+strings.Join(details, " "))
 	p.Warnings = open
-	p.Hint = "To cover all of these organizations, repeat the command with --yes (API: list the findings' codes in accept)."
+	p.Hint = "To cover all of these organizations, repeat the command with --yes."
 	return p
 }
 

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -102,10 +103,18 @@ func (f *podFleet) start() {
 
 func (f *podFleet) serveCompletion(w http.ResponseWriter, r *http.Request) {
 	var request struct {
-		Model string `json:"model"`
+		Model    string `json:"model"`
+		Previous string `json:"previous_response_id"`
 	}
 	json.UnmarshalRead(r.Body, &request)
 	w.Header().Set("Content-Type", "application/json")
+	if strings.HasSuffix(r.URL.Path, "/responses") {
+		if request.Previous != "" && !providersID.MatchString(request.Previous) {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		fmt.Fprintf(w, `{"id":"resp_%d","model":%q,"output":[]}`, time.Now().UnixNano(), request.Model)
+		return
+	}
 	if request.Model == "big" && f.withdrawn.Load() {
 		w.WriteHeader(http.StatusNotFound)
 		io.WriteString(w, `{"error":{"message":"The model big does not exist.","type":"invalid_request_error","code":"model_not_found"}}`)
@@ -245,7 +254,11 @@ func (f *podFleet) send() (status int, body string) {
 // sendChat sends one request to a gateway. Its status is 0 if there is no response.
 func sendChat(gateway, key, model string) (status int, body string) {
 	request := fmt.Sprintf(`{"model":%q,"max_tokens":100,"messages":[{"role":"user","content":"hello"}]}`, model)
-	r, _ := http.NewRequest(http.MethodPost, gateway+"/v1/chat/completions", strings.NewReader(request))
+	return sendJSON(gateway+"/v1/chat/completions", key, request)
+}
+
+func sendJSON(url, key, request string) (status int, body string) {
+	r, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(request))
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Authorization", "Bearer "+key)
 	resp, err := (&http.Client{Timeout: 30 * time.Second}).Do(r)
@@ -370,3 +383,6 @@ func TestReplacement_LostCountsAreADoubt(t *testing.T) {
 		t.Errorf("only the killed gateway should be missed: %s", doubts)
 	}
 }
+
+// providersID matches the IDs of the responses that the provider of a podFleet stores.
+var providersID = regexp.MustCompile(`^resp_[0-9]+$`)

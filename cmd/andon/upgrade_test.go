@@ -51,6 +51,8 @@ func TestUpgrade_OneProgramAtATime(t *testing.T) {
 	f.mustRun("filter", "--ready", "sql", "--all", "--reason", "agents")
 	f.expectStatus(http.StatusOK, first, limited, "small")
 	f.awaitOutput(`"verdict":"verified"`, "corrections", "show", "c-1", "-o", "json")
+	owner := f.createKey("acme")
+	conversation := f.continueConversation(first, owner, "", false)
 	stopTraffic := f.startTraffic()
 
 	f.program = ""
@@ -64,6 +66,8 @@ func TestUpgrade_OneProgramAtATime(t *testing.T) {
 	f.restartGateway(first)
 	f.expectCommandsToReach(first, last)
 	f.expectNothingVerified(last)
+	conversation = f.continueConversation(first, owner, conversation, false) // The older gateway could not open a sealed ID.
+	conversation = f.continueConversation(last, owner, conversation, false)
 
 	f.restartGateway(last)
 	f.awaitOutput(`"verdict":"verified"`, "corrections", "show", "c-1", "-o", "json")
@@ -72,6 +76,8 @@ func TestUpgrade_OneProgramAtATime(t *testing.T) {
 		f.expectStatus(http.StatusForbidden, gateway, blocked, "small")
 		f.expectStatus(http.StatusTooManyRequests, gateway, limited, "small")
 	}
+	conversation = f.continueConversation(first, owner, conversation, true)
+	f.continueConversation(last, owner, conversation, true)
 	stopTraffic()
 	t.Logf("%d requests were served, and %d have failed", f.served.Load(), f.failed.Load())
 	f.mustRun("ledger", "verify")
@@ -177,6 +183,21 @@ func (f *upgradingFleet) expectStatus(want int, gateway *upgradedGateway, key is
 	if status, body := sendChat("http://"+gateway.listen, key.Secret, model); status != want {
 		f.Errorf("%s answers a request for %s with status %d, want %d: %s", gateway.name, model, status, want, body)
 	}
+}
+
+// continueConversation returns the ID of a new stored response. A gateway begins to seal IDs at its next lease.
+func (f *upgradingFleet) continueConversation(gateway *upgradedGateway, key issuedKey, previous string, isSealed bool) (id string) {
+	f.Helper()
+	f.await("a response with the right kind of ID", func() bool {
+		request := `{"model":"small","input":"hello","previous_response_id":"` + previous + `"}`
+		status, body := sendJSON("http://"+gateway.listen+"/v1/responses", key.Secret, strings.Replace(request, `""`, "null", 1))
+		id = regexp.MustCompile(`resp_[\w-]+`).FindString(body)
+		if status != http.StatusOK || !isSealed && !providersID.MatchString(id) {
+			f.Fatalf("%s answers with status %d: %s", gateway.name, status, body)
+		}
+		return providersID.MatchString(id) != isSealed
+	})
+	return id
 }
 
 // expectCommandsToReach sends each request only once, because a command returns when the gateways have confirmed it.

@@ -150,3 +150,26 @@ func TestPseudonymizeUsers_RecordsHaveNoIDs(t *testing.T) {
 		in.expectNoTypedID(t, data)
 	})
 }
+
+func TestPseudonyms_AGatewayWithTheSharedTokenGetsThePermanentKey(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		f.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["user-8"]},"reason":"r"}`)
+		f.stopGateway("gw-1")
+		f.stopControl()
+		f.cfg.Control.Token = "another-bus-secret"
+		f.startControl()
+		f.folders["gw-2"] = t.TempDir()
+		f.startGateway("gw-2")
+		f.startGateway("gw-1")
+		f.settled()
+		for name, gateway := range f.gateways {
+			const body = `{"model":"sim-small","user":"user-8","messages":[{"role":"user","content":"hello"}]}`
+			status, _, text := (&installation{t: t}).do(http.MethodPost, gateway.GatewayURL()+"/v1/chat/completions", f.key, body)
+			if status != http.StatusForbidden {
+				t.Errorf("at %s, the blocked user got %d %s", name, status, text)
+			}
+		}
+	})
+}

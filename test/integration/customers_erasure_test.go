@@ -37,6 +37,9 @@ func TestErasure_LeavesTheNameInNoFile(t *testing.T) {
 		s.run("keys create --org acme --user " + user)
 		time.Sleep(time.Minute)
 		verifyIdentity(t, s.Installation)
+		if output, code := s.RunCommand("ledger", "retention", "erase-user", user, "--org", "acmee", "--reason", "test"); code == 0 {
+			t.Errorf("a mistyped organization was accepted:\n%s", output)
+		}
 		output := runCommand(t, s.Installation, "ledger", "retention", "erase-user", user, "--org", "acme", "--reason", user+" has asked")
 		if strings.Contains(output, "audit log") {
 			t.Errorf("the erasure names entries of the audit log:\n%s", output)

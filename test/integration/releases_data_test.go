@@ -33,6 +33,7 @@ func TestReleases_DataOpens(t *testing.T) {
 			t.Run(release.Name+"-"+store, func(t *testing.T) {
 				t.Parallel()
 				r := unpackRecording(t, release.Name+"-"+store)
+				must(t, os.RemoveAll(r.path("data/dev.json"))) // With it, the recorded secrets would be revoked as those of a trial.
 				r.resume(func() {
 					r.compareResponses(release.Name)
 					stop := r.start(app.Control|app.Gateway|app.Sim, "andon.yaml", "data", map[string]string{"gateway.name": "gw-1"})

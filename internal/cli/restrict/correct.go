@@ -79,7 +79,7 @@ func (c *command) correct(v *verb) *cobra.Command {
 		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
 	}
 	if cmd.Name() == "block" {
-		cmd.Flags().StringArrayVar(&o.orgUsers, words.OrgUsersFlag, nil, "also block `ORG=USERS`, such as globex=u-1,u-2, with a correction of their own; repeat it for each further organization")
+		cmd.Flags().StringArrayVar(&o.orgUsers, words.OrgUsersFlag, nil, "block `ORG=USERS`, such as globex=u-1,u-2, with a correction of their own; repeat it for each organization")
 	}
 	if cmd.Name() == "pin" {
 		cmd.Flags().BoolVar(&o.acceptsUnknownVersion, "unknown-version", false, "accept a version that no gateway has, although every request will then be refused")
@@ -96,6 +96,10 @@ func (c *command) correct(v *verb) *cobra.Command {
 
 // runVerb previews or applies the correction that a command describes.
 func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string) error {
+	args, err := takeFirstOrg(cmd, o, args)
+	if err != nil {
+		return err
+	}
 	d, err := c.draft(v, o, args)
 	if err != nil {
 		return err
@@ -303,6 +307,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		o.Result += " The failover expires " + words.Until(v.ExpiresAt, c.Now()) + ", even if the provider is still failing."
 	}
 	o.Details = func() {
+		if typed, stored := d.Scope.Users, v.Scope.Users; len(typed) == 1 && len(stored) == 1 && correction.IsPseudonym(stored[0]) && !correction.IsPseudonym(typed[0]) {
+			c.Printf("%s is the pseudonym of user %s.\n", stored[0], words.QuoteInput(typed[0]))
+		}
 		if v.OtherTraffic != "" {
 			c.Printf("%s\n", term.Tidy(v.OtherTraffic))
 		}

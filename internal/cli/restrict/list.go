@@ -200,11 +200,13 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 	var body api.ListEdit
 	var wait string
 	short, long := "Add entries to a list", `Add individual entries to a list. They stay on the list when you later load a file that lacks them,
-unless you load it with --drop-added. This applies to commands with up to 1,000 entries.`
+unless you load it with --drop-added. This applies to commands with up to 1,000 entries.
+To add a user of one organization only, write "u-17 (org acme)".`
 	example := `  andon callers lists add banned u-17 u-18 --reason "abuse report 7"`
 	if verb == "remove" {
 		example = `  andon callers lists remove banned u-17 --stay-off --reason "cleared by hand"`
 		short, long = "Remove entries from a list", `Remove individual entries from a list. If nothing is removed, the exit code is 1.
+If a user is listed with an organization, write "u-17 (org acme)".
 
 A file that you load later adds the entries again, unless you give --stay-off. That flag also works
 for entries that are not listed yet, and takes up to 1,000 entries at a time and 10,000 per list.

@@ -137,7 +137,7 @@ func (c *command) loaded(v *api.List) {
 		from = "column " + l.Column
 	}
 	if l.OrgColumn != "" {
-		from += ", with the organizations in column " + l.OrgColumn
+		from = "columns " + l.Column + " and " + l.OrgColumn
 	}
 	if l.First != "" {
 		c.Printf("The first entry in %s is %s, and the last is %s.\n", from, l.First, l.Last)

@@ -6,6 +6,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/newparams"
+	"andon/internal/lib/words"
 )
 
 // correctionRequest is the body of a request that applies or previews a correction.
@@ -61,6 +63,12 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	}
 	if err := newparams.Complete(&request.correction.Params); err != nil {
 		return request, err
+	}
+	for i, entry := range request.correction.Scope.Users {
+		if org, user := correction.SplitPair(entry); org != "" {
+			detail := "Only a list takes a user with an organization in one value. Use " + words.Quote(words.Condition("user", user), words.Condition("org", org)) + " instead."
+			return request, api.BadField("scope.users["+strconv.Itoa(i)+"]", detail)
+		}
 	}
 	request.typedUsers = slices.Clone(request.correction.Scope.Users)
 	if err := cl.Pseudonymizer.Apply(&request.correction); err != nil {

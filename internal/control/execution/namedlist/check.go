@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"andon/api"
@@ -163,6 +164,12 @@ func syntax(l *state.ListRecord, entry string) string {
 	if l.Dimension == "attributes" { // their values are free text
 		return ""
 	}
+	if l.Dimension == "users" {
+		_, entry = correction.SplitPair(entry)
+	}
+	if l.Dimension == "users" && strings.HasSuffix(entry, ")") && strings.Contains(entry, " (") {
+		return "write a user with an organization as " + strconv.Quote(correction.JoinPair("acme", "u-17"))
+	}
 	if named.HasIDWithText(l.Dimension, entry) {
 		return "add the ID without the other text"
 	}
@@ -184,6 +191,10 @@ func syntaxWarnings(l *state.ListRecord, entries []string) []api.Warning {
 	for i, e := range entries {
 		if fix := syntax(l, e); fix != "" {
 			return []api.Warning{{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: fmt.Sprintf("%q was added to the list as one entry. If that is a mistake, remove the entry and %s.", api.Short(e), fix)}}
+		}
+		if org, _ := correction.SplitPair(e); l.Body.HasPairs && org == "" {
+			detail := fmt.Sprintf("%q matches that user in every organization. For one organization, remove it and add %q.", api.Short(e), correction.JoinPair("ORG", api.Short(e)))
+			return []api.Warning{{Code: "other_orgs", Field: fmt.Sprintf("entries[%d]", i), Detail: detail}}
 		}
 	}
 	return nil

@@ -258,7 +258,7 @@ func (c *Service) hasListEntries(cl *core.Call, x api.ListAsk) (api.ListAnswer, 
 	}
 	out := api.ListAnswer{Name: name, Entries: []api.ListHas{}}
 	for i, e := range x.Entries {
-		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: found[i].Listed, Note: doubt(l, e, found[i])})
+		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: found[i].Listed || found[i].InEvery, Note: doubt(l, e, found[i])})
 	}
 	return out, nil
 }

@@ -88,6 +88,7 @@ type Member struct {
 	Listed  bool
 	Spelled bool // it is not listed, but the list has the user in a spelling that no gateway has seen
 	Unnamed bool // it is a pseudonym whose name no gateway has given, so the list may have the user by name
+	InEvery bool // it is a pair, and the list has its user without an organization
 	Removed bool // an operator has removed it by hand
 
 	forms  []string // the entry and, of a user, the other spellings that are known
@@ -118,6 +119,12 @@ func members(set *named.Set, l *state.ListRecord, entries []string, names map[st
 		for _, name := range names[e] {
 			on, _ := set.Lists(name) // namesOf has checked it
 			m.Listed = m.Listed || on
+		}
+		for _, form := range m.forms {
+			if org, user := correction.SplitPair(form); org != "" && l.Dimension == "users" {
+				on, _ := set.Lists(user) // It is a part of a valid entry.
+				m.InEvery = m.InEvery || on
+			}
 		}
 		if name := m.name(); name == "" {
 			m.Unnamed = !m.Listed && l.Dimension == "users"
@@ -166,6 +173,8 @@ var surnameFirst = regexp.MustCompile(`^[\pL\pM .'’-]+, [\pL\pM .'’-]+$`)
 // doubt says why a user may be on a list although the entry was not found; "" if there is no doubt.
 func doubt(l *state.ListRecord, entry string, m Member) string {
 	switch fix := syntax(l, entry); {
+	case m.InEvery:
+		return "The list has this user without an organization, which matches in every organization."
 	case !m.Listed && !m.Spelled && fix != "" && (l.Dimension != "users" || !surnameFirst.MatchString(entry)):
 		return "The value was read as one entry. If that is a mistake, " + fix + "."
 	case m.Spelled:

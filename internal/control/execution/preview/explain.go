@@ -119,6 +119,9 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 		withheld = c.findWithheldStages(s, force)
 		for name, l := range s.Lists {
 			w.Lists[name] = l.Dimension
+			if l.Body.HasPairs && w.Known["users"] {
+				w.Lists[name] = "orgs" // Only the organization is still needed to look the user up.
+			}
 		}
 		masked = slices.ContainsFunc(force, func(cor correction.Correction) bool {
 			return cor.UsesPseudonyms() || cor.ListsPseudonyms(s.ListsPseudonyms)

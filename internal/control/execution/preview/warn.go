@@ -197,7 +197,7 @@ func otherOrgsWarnings(s *state.State, scope *correction.Scope) (out []api.Warni
 	orgs := slicesx.Union(s.KeyIndex.ListValues(state.KeyOrg), s.ListIssuers().ListOrgs())
 	hasOneOrg := len(orgs) == 1 && orgs[0] != order.AnyOrg
 	for i, name := range scope.Lists {
-		if l := s.Lists[name]; l != nil && l.Dimension == "users" && !hasOneOrg {
+		if l := s.Lists[name]; l != nil && l.Dimension == "users" && !l.Body.HasPairs && !hasOneOrg {
 			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "List %s matches users with these names in every organization. If the list is for one organization, add org=NAME.", name))
 		}
 	}

@@ -94,7 +94,7 @@ func (c *Service) checkErasure(cl *core.Call, x api.NewUserErasure) (erasure dis
 	}
 	erasure.Reason = core.ReplaceUserInText(x.Reason, strings.TrimSpace(x.User), erasure.User)
 	if erasure.Org != "" {
-		return erasure, nil
+		return erasure, c.checkOrgOfUser(cl.R.Context(), erasure.Org, erasure.User)
 	}
 	return erasure, api.RequireConsent(c.FindNamesakes(cl.R.Context(), "org", []string{x.User}), x.Accept)
 }

@@ -111,7 +111,7 @@ func (c *Service) erasePersonal(cl *core.Call) (api.Erasure, error) {
 	_, err = c.Cfg.Log.Personal(cl.R.Context(), name)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return api.Erasure{}, api.NewProblem("not_found",
-			"The audit log has no personal data with the hash "+strconv.Quote(api.Short(name))+". Copy the hash (64 lowercase hexadecimal digits) from the entry that refers to the data.")
+			"The audit log has no personal data with the hash "+strconv.Quote(api.Short(name))+". Copy the hash (64 lowercase hexadecimal digits) from the entry that refers to the data, or from the signal.")
 	}
 	if err != nil && !errors.Is(err, ledger.ErrErased) {
 		return api.Erasure{}, err

@@ -137,3 +137,19 @@ func TestErase_CoversAGatewayWhoseClockIsAhead(t *testing.T) {
 	erasures := order.ErasedUsers{{User: recordtest.Pseudonyms.Number("user-1")}: time.Now()}
 	stored.eraseAndCheck(erasures, erasures)
 }
+
+func TestErase_ForOneOrganizationKeepsNamesakes(t *testing.T) {
+	t.Parallel()
+	rows := recordCallsToErase(time.Now().Add(-time.Hour)).ListRows("gateway-1")
+	stored := newErasureTable(t, rows)
+	user := recordtest.Pseudonyms.Number("user-1")
+	hasUser := func(row record.Row) bool { return slices.Contains(row.Users, user) }
+	erasures := order.ErasedUsers{{Org: "acme", User: user}: time.Now()}
+	stored.eraseAndCheck(erasures, erasures)
+
+	record.EraseRows(rows, erasures)
+	stored.expectRows(rows)
+	if !slices.ContainsFunc(rows, hasUser) {
+		t.Error("the namesakes were erased too")
+	}
+}
