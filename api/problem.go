@@ -101,6 +101,9 @@ func RequireConsent(findings []Warning, accepted []string) error {
 	p := NewProblem("needs_consent", "Nothing has changed. "+strings.Join(details, " "))
 	p.Warnings = open
 	p.Hint = "To cover all of these organizations, repeat the command with --yes."
+	if open[0].Code == WarningAliasNotMoved {
+		p.Hint = "To lift the pin anyway, repeat the command with --yes."
+	}
 	return p
 }
 

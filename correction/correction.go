@@ -118,6 +118,7 @@
 package correction
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -429,6 +430,8 @@ type Request struct {
 
 	Former *FormerName // what an earlier release called the model; nil for nearly all models
 
+	Origins Origins // of the catalog that has the model
+
 	Generates     bool     // the call makes a model produce output
 	Brings        bool     // it brings in text that a model is or will be given: filters on prompts check it
 	Features      Features // what the request uses
@@ -458,7 +461,7 @@ func (r *Request) CountedAs(c *Correction) string {
 	if r.Derivative != "" && slices.Contains(c.Scope.Models, r.Derivative) {
 		return r.Derivative
 	}
-	return r.Model
+	return cmp.Or(r.findCountedOrigin(c), r.Model)
 }
 
 // PerCaller returns the dimension of callers by which a limit counts, as scopes name it, or ""

@@ -98,7 +98,7 @@ func (d *detail) separateTargets(reach []cond) (others []cond) {
 func (d *detail) isTarget(c *Correction, q *query) bool {
 	for i := range d.targets {
 		if !d.targets[i].any(q) {
-			return c.CoversNameOf(q.r)
+			return q.own == nil && c.CoversNameOf(q.r)
 		}
 	}
 	return true

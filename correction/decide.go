@@ -17,14 +17,23 @@ func (p *Policy) Decide(r *Request, now Span, v *Verdict) {
 		s.aliases = r.Aliases(p.pseudonym)
 		s.pseudonym = p.pseudonym
 	}
-	p.base.lookEverywhere(&s.query, now, v)
+	s.judgeRules()
+	if r.Origins != nil {
+		s.judgeOrigins()
+	}
+	v.settle()
+}
+
+// judgeRules judges all rules that may reach the query.
+func (s *search) judgeRules() {
+	p := s.policy
+	p.base.lookEverywhere(&s.query, s.now, s.v)
 	if len(p.recent.rules) > 0 {
-		p.recent.lookEverywhere(&s.query, now, v)
+		p.recent.lookEverywhere(&s.query, s.now, s.v)
 	}
 	for left := p.base.ix.dims | p.recent.ix.dims; left != 0; left &= left - 1 {
 		s.lookUp(dim(bits.TrailingZeros16(left)))
 	}
-	v.settle()
 }
 
 // lookEverywhere judges the rules that are not found by a text: those that apply to every
@@ -176,6 +185,9 @@ func (r *Rule) judge(q *query, now Span, v *Verdict) {
 		return
 	}
 	if q.r.Excepted != nil && r.Correction.isExcepted(q.r.Excepted) {
+		return
+	}
+	if q.own != nil && !r.followsOrigin(q) {
 		return
 	}
 	d := r.detail

@@ -20,6 +20,10 @@ type query struct {
 	aliases []string   // other texts by which a scope reaches the users
 
 	pseudonym func(name string) string // nil if the policy computes no pseudonyms
+
+	// While r stands for an origin of a request, own is that request.
+	own    *Request
+	origin Origin
 }
 
 func newQuery(r *Request) query {

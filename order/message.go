@@ -185,6 +185,8 @@ type ModelNames struct {
 
 	SameAs string `json:"same_as,omitempty"` // the model that this entry serves, if other sellers may serve it too
 
+	SentAs map[string]string `json:"sent_as,omitempty"` // the provider's name for each listed version, and with "" for Name, if it differs
+
 	Sources     []ModelSource `json:"sources,omitempty"`
 	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's
 

@@ -240,7 +240,7 @@ func (a *App) revokeTrial() error {
 		return fmt.Errorf("cannot read %s, so the secrets of an earlier trial cannot be revoked. Use another data folder: %w", name, err)
 	}
 	sum := sha256.Sum256([]byte(trial.CallerKey))
-	if err := a.control.RevokeKey(hex.EncodeToString(sum[:]), "andon dev has printed this API key"); err != nil {
+	if err := a.control.RevokeKey(hex.EncodeToString(sum[:]), "a trial has printed this API key"); err != nil {
 		return err
 	}
 	if a.control.TokenValid(trial.OperatorToken) {

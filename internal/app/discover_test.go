@@ -109,7 +109,7 @@ func TestDiscover_AStopCoversTheNamesThatHaveNoEntry(t *testing.T) {
 			{"openai/big", "openrouter openai/big", "big"},
 			{"openai/big-2026-01-01", "openrouter openai/big-2026-01-01", "big"},
 			{"acme/wide-0528", "openrouter acme/wide-0528", "acme/wide"},
-			{"claude-x-20260101-chat", "anthropic claude-x-20260101", "claude-x-20260101"},
+			{"claude-x-chat", "anthropic claude-x", "claude-x"},
 			{"big-mini-0101", "openai big-mini-0101", "big-mini"},
 		}
 		isStopped := map[string]bool{}
@@ -123,7 +123,7 @@ func TestDiscover_AStopCoversTheNamesThatHaveNoEntry(t *testing.T) {
 			}
 		}
 		expectAll()
-		for _, model := range []string{"big", "acme/wide", "claude-x-20260101", "big-mini"} {
+		for _, model := range []string{"big", "acme/wide", "claude-x", "big-mini"} {
 			in.printed("stop", model, "--reason", "harmful", "--yes")
 			isStopped[model] = true
 			expectAll()

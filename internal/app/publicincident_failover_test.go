@@ -87,7 +87,6 @@ func TestPublicIncident_WithdrawnModel(t *testing.T) {
 		in.says(in.printed("stop", "sim-small", "--preview"), "currently fail over to sim-small")
 		in.printed("disable", "tool:send_email", "model=gpt-x", "--reason", "it sends spam")
 		in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover", "c-1")
-		in.says(in.printed("stop", "gpt-x", "--preview"), "corrections do not apply: c-1", "send_email")
 
 		for _, name := range gateways {
 			f.stopGateway(name)

@@ -25,12 +25,12 @@ func TestPublicIncident_FlatteringModel(t *testing.T) {
 		in.says(sent, `"Be kind.\n\n`+text+`"`)
 		in.says(in.printed("corrections", "probe", "c-1"), "system prompt changed")
 		in.says(in.printed("explain", "org=acme"), "c-1")
-		in.addCase() // An eval must test the model without the instruction.
-		in.says(in.printed("evals", "run", "moon", "--reason", "find the cause"), "exempt from c-1")
 
 		in.printed("pin", "sim-large", "previous", "--incident", "i-1", "--reason", "the update caused it")
 		_, sent = in.sendSystemPrompt(key, "Be kind.")
 		in.says(sent, "sim-large-0", `"Be kind.\n\n`+text+`"`)
+		in.addCase() // An eval must test the model without the instruction.
+		in.says(in.printed("evals", "run", "moon", "--reason", "find the cause"), "exempt from c-1")
 		in.printed("lift", "c-1", "--reason", "rolled back")
 		_, sent = in.sendSystemPrompt(key, "Be kind.")
 		in.says(sent, "sim-large-0", `"Be kind."`)

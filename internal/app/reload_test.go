@@ -173,7 +173,6 @@ func TestAFaultyFileReloadsNothing(t *testing.T) {
 	for line, says := range map[string]string{
 		`    - {name: big, upstream: sam}`:                                  `andon.yaml:13:29: gateway.models[2].upstream: unknown upstream "sam"; allowed: sim`,
 		`    - {name: big, upstream: sim, aliases: ["${NOT_SET}"]}`:         "andon.yaml:13:44: gateway.models[2].aliases[0]: the environment variable NOT_SET is not set",
-		`    - {name: big, upstream: sim, upstream_model: sim-large}`:       "andon.yaml:13:7: gateway.models[2]: correction c-1 restricts sim-large...became big...lift c-1",
 		"\t- {name: big, upstream: sim}":                                    "andon.yaml:13:1: ",
 		"  tls: {cert: /nowhere/a.crt, key: /nowhere/a.key}\n  lease: 900h": "gateway.lease:...out of range",
 	} {

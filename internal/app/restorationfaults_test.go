@@ -13,7 +13,10 @@ import (
 	"andon/plan"
 )
 
-const oldVersionWarning = "sim-large-0, which caused incident i-1"
+const (
+	oldVersionWarning = "sim-large-0, which caused incident i-1"
+	keptStopNote      = "sim-large-0 of sim-large stays stopped"
+)
 
 // installWithPassedEval returns an installation in which c-1 stops sim-large for i-1, and ev-1 has passed.
 func installWithPassedEval(t *testing.T) *installation {
@@ -57,7 +60,7 @@ func TestIncidentVersion_WarnsUntilItIsStopped(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := installWithPassedEval(t)
-		in.says(in.printed("lift", "c-1", "--preview"), oldVersionWarning)
+		in.says(in.printed("lift", "c-1", "--preview"), keptStopNote)
 		in.printed("stop", "sim-large", "--version", "sim-large-0", "--org", "initech", "--reason", "only one customer")
 		in.says(in.printed("restore", "c-1", "--preview"), "sim-large-0 stays stopped, because")
 		in.printed("lift", "c-2", "--reason", "too narrow")
@@ -89,22 +92,28 @@ func TestIncidentVersion_WarnsUntilItIsStopped(t *testing.T) {
 	})
 }
 
-func TestIncidentVersion_WarnsOnALift(t *testing.T) {
+func TestIncidentVersion_StaysStoppedAfterALift(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := installWithPassedEval(t)
-		in.says(in.printed("lift", "c-1", "--reason", "fixed"), oldVersionWarning)
+		in.says(in.printed("lift", "c-1", "--reason", "fixed"), keptStopNote)
+		if _, answer := in.askModel("sim-large-0"); strings.Contains(answer, `"model":"sim-large-0"`) {
+			t.Error("the lift has brought the version back:", answer)
+		}
 	})
 }
 
 func TestIncidentVersion_WarnsApprovers(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		for path, body := range map[string]string{"/corrections/c-1/lift": `{"reason":"fixed"}`, "/restorations": `{"all_versions":true,` + oneLongStage[1:]} {
+		for _, tc := range []struct{ path, body, want string }{
+			{"/corrections/c-1/lift", `{"reason":"fixed"}`, keptStopNote},
+			{"/restorations", `{"all_versions":true,` + oneLongStage[1:], oldVersionWarning},
+		} {
 			in := installWithPassedEval(t)
 			tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-			in.do("POST", in.a.ControlURL()+"/api/v1"+path, tokens["lead-1"], body)
-			in.says(in.printed("approvals", "show", "a-1"), oldVersionWarning)
+			in.do("POST", in.a.ControlURL()+"/api/v1"+tc.path, tokens["lead-1"], tc.body)
+			in.says(in.printed("approvals", "show", "a-1"), tc.want)
 		}
 	})
 }

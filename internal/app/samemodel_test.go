@@ -54,8 +54,9 @@ func TestStop_AppliesToEveryNameOfTheModel(t *testing.T) {
 		const block = `{"kind":"access","params":{"mode":"block"},"scope":{"models":["big"]},"reason":"r"`
 		const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["big"]},"reason":"r"`
 		var preview api.Preview
-		if in.command(op, "POST", "/corrections/preview", block+"}", &preview); !hasWarning(preview.Warnings, "same_model") {
-			t.Errorf("a block of one name has the warnings %v", preview.Warnings)
+		in.command(op, "POST", "/corrections/preview", block+"}", &preview)
+		if hasWarning(preview.Warnings, "same_model") {
+			t.Errorf("a block that covers both names has the warnings %v", preview.Warnings)
 		}
 		in.refuses("POST", "/corrections", block+`,"fallback":"helpdesk"}`, `"field":"fallback"`)
 		in.refuses("POST", "/corrections", stop+`,"fallback":"helpdesk"}`, `"field":"fallback"`)

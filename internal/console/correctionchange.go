@@ -146,6 +146,7 @@ func postLift(v *visit) error {
 	id := v.r.PathValue("id")
 	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
 	lift.OverrideCriteria = v.r.PostFormValue("override_criteria") != ""
+	lift.Accept = v.r.PostForm["accept"]
 	if v.r.PostFormValue("release_held") != "" { // Only the requests that the page has shown are allowed.
 		lift.ReleaseHeld = true
 		lift.Held = append([]string{}, v.r.PostForm["held"]...)

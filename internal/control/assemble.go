@@ -125,6 +125,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.triggers = triggers.New(k, c.registry, c.runs, c.signals)
 	c.detection = detection.New(k, c.fleet, c.registry, c.sessions, c.signals, c.triggers, c.casework.Inbox)
 	c.detection.CheckModel = c.probes.CheckModel
+	c.correct.FindServedModel = c.probes.FindServedModel
 	c.detection.BlameChange = c.changes.BlameChange
 	c.sources = sources.New(k, c.fleet, c.registry, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.registry, c.preview, c.runs)

@@ -106,6 +106,7 @@ func (c *Control) connect() {
 	c.Actions, c.Current = joinedActions(c.modules)
 	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
 	c.Hooks = core.Hooks{
+		Keep:     c.correct.KeepFailedVersions,
 		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
 		Issue: func(s *state.State, o *order.Order, durable time.Time) {
 			c.fleet.TrackOrder(s, o, durable)

@@ -21,6 +21,7 @@ func (c *Control) allModules() []core.Module {
 		c.operators.Module(),
 		c.audit.Module(),
 		c.savedCounts.Module(), // It subscribes first, so a gateway that gets a policy can also get the counts.
+		c.registry.Module(),
 		c.fleet.Module(),
 		c.signals.Module(),
 		c.usage.Module(),

@@ -153,7 +153,7 @@ func TestHangingUpGivesNothingBack(t *testing.T) {
 // long.
 func TestFallbackGetsTheWholeBody(t *testing.T) {
 	t.Parallel()
-	for name, large := range map[string]string{"another name": "sim-large", "the same name": "same"} {
+	for name, large := range map[string]string{"another name": "large", "the same name": "same"} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Run(t, func(t *testing.T) {
 				asked := make(chan struct{}, 2)
@@ -171,7 +171,7 @@ func TestFallbackGetsTheWholeBody(t *testing.T) {
 					toProvider(pr, "")(c)
 					c.Models[0].Name, c.Models[0].UpstreamModel = "sim-large", large
 					c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "second", Wire: "all", BaseURL: pr.URL + "/second"})
-					c.Models[1].Upstream, c.Models[1].UpstreamModel = "second", "sim-large"
+					c.Models[1].Upstream, c.Models[1].UpstreamModel = "second", "same"
 				})
 				got := make(chan answer, 1)
 				body := chat("sim-large", strings.Repeat("long ", 5000), `,"stream":true`)
@@ -181,7 +181,7 @@ func TestFallbackGetsTheWholeBody(t *testing.T) {
 				if a := <-got; a.status != 200 || a.body != "data: {}\n\n" {
 					t.Errorf("%d %s", a.status, a.body)
 				}
-				if _, b := pr.last(); b != body {
+				if _, b := pr.last(); b != strings.Replace(body, "sim-large", "same", 1) {
 					t.Errorf("the fallback got %d bytes of %d", len(b), len(body))
 				}
 			})

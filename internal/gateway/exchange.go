@@ -113,6 +113,7 @@ type exchange struct {
 	outcome  outcome
 
 	providerID   []byte // of the response, with the model that it names; empty until it is known
+	names        responseNames
 	systemPrompt order.PromptHash
 
 	tools     *calledtools.Capture // the response from its first tool call on; nil: it has none

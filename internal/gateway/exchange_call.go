@@ -43,7 +43,7 @@ type call struct {
 	caller *identity.Caller
 	model  *catalog.Model
 	others []*catalog.Model // other models that the body lets the provider use: decided as well
-	kept   effect.Kept      // the models that it has left in failovers, whose restrictions still apply
+	kept   effect.Kept      // the models that it has left, whose restrictions still apply
 	wire   wire.Wire
 	route  wire.Route
 	can    upstream.Capabilities // of its transport
@@ -55,7 +55,9 @@ type call struct {
 	providerChooses bool             // the caller lets the provider choose a fallback; see acceptProviderChoice
 	choices         []*catalog.Model // what the provider may choose from; empty if the gateway removes that option
 
-	responder atomic.Pointer[catalog.Responder] // the model that its response has named; nil: none so far, or no known one
+	responder atomic.Pointer[catalog.Responder] // the first other model that its response has named; nil: none so far
+
+	laterResponders atomic.Pointer[[]*catalog.Responder] // the further ones
 
 	userAgent string // of the client, which decides how a stream is ended
 

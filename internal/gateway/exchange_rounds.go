@@ -139,6 +139,7 @@ func (r *rounds) register() {
 	c.left = nil
 	c.calls.Store(nil)
 	c.responder.Store(nil)
+	c.laterResponders.Store(nil)
 	c.waitingSince.Store(0)
 	c.pausedSince.Store(0)
 	c.hasOutage.Store(false)

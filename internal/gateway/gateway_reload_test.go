@@ -89,6 +89,7 @@ func TestReloadLiftsNoRestriction(t *testing.T) {
 		}
 		large(http.StatusServiceUnavailable, "newest")
 		large(http.StatusServiceUnavailable, "tuned")
+		// Either the reload is refused, or the stop follows the model to its new name.
 		for name, change := range map[string]func(*Config){
 			"another name":               func(c *Config) { c.Models[0].Name, c.Models[0].UpstreamModel = "big", "sim-large" },
 			"another name, and an alias": func(c *Config) { c.Models[0].Name, c.Models[0].Aliases = "big", []string{"sim-large"} },
@@ -114,8 +115,17 @@ func TestReloadLiftsNoRestriction(t *testing.T) {
 					}
 				}
 				err := reload(change)
-				var faults Faults
-				if !errors.As(err, &faults) || !strings.Contains(err.Error(), "c-2 restricts sim-large") || !strings.HasPrefix(faults[0].Field, "models[") {
+				if err == nil {
+					before := len(received(t, s))
+					for _, asked := range []string{"sim-large", "big", "sim-small", "x", "unlisted"} {
+						send(t, g, chatPath, chat(asked, "hello"))
+					}
+					for _, call := range received(t, s)[before:] {
+						if strings.Contains(call.Body, `"model":"sim-large"`) {
+							t.Errorf("%s %s: the stopped model has got a request", name, first)
+						}
+					}
+				} else if faults, ok := errors.AsType[Faults](err); !ok || !strings.Contains(err.Error(), "c-2 restricts sim-large") || !strings.HasPrefix(faults[0].Field, "models[") {
 					t.Errorf("%s %s: %v", name, first, err)
 				}
 				if err := reload(func(*Config) {}); err != nil {

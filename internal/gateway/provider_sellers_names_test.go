@@ -53,7 +53,7 @@ func listStopped(k *catalog.Catalog, scope correction.Scope, isTyped bool) (name
 	return names
 }
 
-func TestSellers_AnEntryNeverChangesWhatAppliesToOthers(t *testing.T) {
+func TestSellers_AnEntryNeverFreesOthersFromAStop(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		k, random := startClouds(t), rand.New(rand.NewPCG(42, 1))
@@ -77,7 +77,8 @@ func TestSellers_AnEntryNeverChangesWhatAppliesToOthers(t *testing.T) {
 				next := must(k.g.newCatalog(cfg, nil))
 				for _, scope := range scopes {
 					others := slices.DeleteFunc(listStopped(next, scope, false), func(name string) bool { return name == added.Name })
-					if before != nil && !slices.Equal(others, listStopped(before, scope, false)) {
+					isFreed := func(name string) bool { return !slices.Contains(others, name) }
+					if before != nil && slices.ContainsFunc(listStopped(before, scope, false), isFreed) {
 						t.Fatalf("adding %+v to %+v changes a stop of %v %v to %v", added, entries, scope.Models, scope.Versions, others)
 					}
 				}
@@ -134,7 +135,7 @@ func TestRestart_ReportsAModelThatEscapedACorrection(t *testing.T) {
 			change func(*Config)
 			want   string
 		}{{unlink, "helpdesk"}, {unlink, "helpdesk"}, {func(*Config) {}, ""},
-			{func(c *Config) { c.Models[6].Name, c.Models[6].UpstreamModel = "claude", "claude-x" }, "claude"}} {
+			{func(c *Config) { c.Models[6].Name, c.Models[6].UpstreamModel = "claude", "claude-x" }, ""}} {
 			g, stop = start(tc.change)
 			if notice := g.notice(); tc.want == "" && notice != "" || tc.want != "" && !strings.HasPrefix(notice, "correction "+id+" no longer applies to "+tc.want+",") {
 				t.Errorf("got %q, want a notice about %q", notice, tc.want)
@@ -143,11 +144,11 @@ func TestRestart_ReportsAModelThatEscapedACorrection(t *testing.T) {
 			if (enforcer{g}).Describe(&beat); strings.Join(beat.Escaped, " ") != map[bool]string{true: id}[tc.want != ""] {
 				t.Errorf("the heartbeat lists %v as escaped", beat.Escaped)
 			}
-			if tc.want == "claude" {
-				p.lift(1, id)
-				p.await("the notice to end", func() bool { return g.notice() == "" })
-			}
 			stop()
 		}
+		g, stop = start(unlink)
+		defer stop()
+		p.lift(1, id)
+		p.await("the notice to end", func() bool { return g.notice() == "" })
 	})
 }

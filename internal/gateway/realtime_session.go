@@ -172,7 +172,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	case !known && filtered:
 		why = &reason{ruleset: x.answer.under, refused: looked(x.answer.verdict), detail: "The provider sent an event that an active content filter cannot check."}
 	case known && e.Type == "session.created":
-		x.noteResponder(c, data)
+		x.readNames(c, data, true)
 		why, _ = x.decideResponse(c) // The client's connection is open, so no fallback can take over.
 	case known:
 		s.measureOutput(&e, data)

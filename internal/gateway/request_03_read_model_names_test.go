@@ -84,8 +84,10 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 		got := fmt.Sprintf("%+v", b.Names)
 		want := fmt.Sprintf("%+v", []order.ModelNames{
 			{Name: "sim-large", Current: "sim-large-1", Fallback: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"best"}, Versions: map[string]string{
-				"sim-large-1": "sim-large-1", "sim-large-0": "sim-large-0", "sim-large-0-internal": "sim-large-0"}},
-			{Name: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"sim-small-weights"}, Others: true},
+				"sim-large-1": "sim-large-1", "sim-large-0": "sim-large-0", "sim-large-0-internal": "sim-large-0"},
+				SentAs: map[string]string{"sim-large-0": "sim-large-0-internal"}},
+			{Name: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"sim-small-weights"}, Others: true,
+				SentAs: map[string]string{"": "sim-small-weights"}},
 			{Name: "tuned", Base: "sim-large", Fallback: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"medical"}},
 		})
 		if got != want {
@@ -205,7 +207,7 @@ func TestAnEmergencyOrderNamesTheFallbackOfAnyOfItsVersions(t *testing.T) {
 	})
 }
 
-func TestEmergency_WarnsOfAListedSnapshotUntilItIsStopped(t *testing.T) {
+func TestEmergency_CoversAListedSnapshot(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		const snapshot = "sim-small-2026-10-01"
@@ -223,11 +225,11 @@ func TestEmergency_WarnsOfAListedSnapshotUntilItIsStopped(t *testing.T) {
 			e := must(order.NewEmergency("on-call", time.Now(), time.Hour, c))
 			return strings.Join(must(g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now())).Warnings, " ")
 		}
-		if got := stop("sim-small"); !strings.Contains(got, "still serves "+snapshot+", which is a snapshot of sim-small") {
+		if got := stop("sim-small"); got != "" {
 			t.Errorf("the warnings are %q", got)
 		}
-		if got := stop(snapshot) + stop("sim-small"); got != "" {
-			t.Errorf("after a stop of the snapshot, the warnings are %q", got)
+		if a := send(t, g, chatPath, chat(snapshot, "hello")); a.status != 503 {
+			t.Errorf("the snapshot gets %d: %s", a.status, a.body)
 		}
 	})
 }

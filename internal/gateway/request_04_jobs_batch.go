@@ -259,6 +259,7 @@ func (j *jobStage) decideFact(c *call, rl *ruleset.Ruleset, f *fact) *reason {
 		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), job.Marked(own)...)
 	}
 	f.Fill(&q)
+	q.Origins = x.catalog.Evaluated.Origins()
 	if !f.Generates {
 		q.Prompt = correction.PromptNone
 	}

@@ -1,11 +1,16 @@
 package gateway
 
 import (
+	"bytes"
+	"io"
+	"net/http"
 	"slices"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -35,6 +40,9 @@ func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 		}
 	}
 	names, told := j.named(data, whole)
+	if len(names) > 0 && len(x.providerID) == 0 {
+		x.providerID = wire.JoinResponseID(x.providerID, "", names[0]) // A search for the version then finds the download.
+	}
 	for _, name := range names {
 		said := x.catalog.Resolve(name)
 		if said == nil || said.Upstream != c.model.Upstream {
@@ -75,22 +83,71 @@ func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 // all: in the results of a batch, every line with an answer names its model.
 func (j *jobStage) named(data []byte, whole bool) (names []string, told bool) {
 	x := j.x
-	var o wire.Outcome
-	switch x.rt.Object {
-	case "file", "generated_file", "artifact":
-		// Files may be written by a model. Only the results of a batch are the provider's own
-		// statement.
-		if wires.FromSandbox(x.rt) || !job.HasLines(data) {
-			return nil, false
-		}
-	default:
-		x.wr.Outcome(x.rt, data, &o)
-	}
-	if o.Model != "" {
-		return []string{o.Model}, whole || x.rt.Object == "response" || x.rt.Object == "interaction"
-	}
-	if !whole || !x.wr.Traits().BatchNamesModels {
+	if isFile(x.rt) && wires.FromSandbox(x.rt) { // A model has written it, so it is not the provider's own statement.
 		return nil, false
 	}
-	return job.ListAuthors(data)
+	var found wire.ResponseNames
+	found.Read(data)
+	names = slicesx.Map(found.ListModels(), strings.Clone)
+	switch {
+	case len(names) == 0 || found.HasTooMany:
+		return names, false
+	case x.rt.Object == "response" || x.rt.Object == "interaction":
+		return names, true
+	case !isFile(x.rt) && !job.HasLines(data):
+		return names, whole
+	}
+	return names, whole && x.wr.Traits().BatchNamesModels && job.NamesAllAuthors(data)
+}
+
+func isFile(rt wire.Route) bool {
+	return rt.Object == "file" || rt.Object == "generated_file" || rt.Object == "artifact"
+}
+
+// hasResultLines reports whether a response that is too large for memory begins like the results of a batch.
+func (a *plainAnswer) hasResultLines() bool {
+	return a.retrieved && job.HasLines(a.body) && bytes.HasPrefix(a.body, []byte("{")) && !wires.FromSandbox(a.x.rt)
+}
+
+// sendResultLines passes on the results of a batch, and decides on each model that a line names before that line goes
+// out. The caller has part of the file by then, so a stop breaks the connection.
+func (a *plainAnswer) sendResultLines() {
+	x, c := a.x, a.c
+	x.sendHead(c, a.resp, a.resp.ContentLength)
+	defer a.conn.Close()
+	var decided []string
+	var err error
+	for held := len(a.body); ; {
+		ready := bytes.LastIndexByte(x.buf[:held], '\n') + 1
+		if err == io.EOF || ready == 0 && held == len(x.buf) { // A longer line is checked as far as it fits.
+			ready = held
+		}
+		names, _ := x.job.named(x.buf[:ready], false)
+		if slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(decided, name) }) {
+			decided = slicesx.AppendUnique(decided, names...)
+			if why := x.job.retrieved(c, x.buf[:ready], false); why != nil {
+				c.mark(cut, why)
+			}
+		}
+		if err != nil && err != io.EOF || c.state.Load() != running {
+			a.broken()
+			panic(http.ErrAbortHandler)
+		}
+		x.deadline(c)
+		if x.writeBody(c, x.buf[:ready]) != nil {
+			c.depart()
+		}
+		if err == io.EOF || c.state.Load() == gone {
+			break
+		}
+		held = copy(x.buf, x.buf[ready:held])
+		var n int
+		n, err = a.conn.Read(x.buf[held:])
+		held += n
+	}
+	if c.state.CompareAndSwap(running, done) {
+		x.outcome.end(resultOK)
+	} else {
+		a.broken()
+	}
 }

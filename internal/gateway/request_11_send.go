@@ -234,6 +234,7 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 			c.hold(conn)
 		}
 	}
+	x.beginNames(c, resp)
 	if x.streams(resp) {
 		return x.stream(c, conn, resp)
 	}

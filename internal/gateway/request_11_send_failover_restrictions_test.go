@@ -141,14 +141,14 @@ func TestFailover_NewCorrectionReachesARunningResponse(t *testing.T) {
 	})
 }
 
-func TestStop_ItsFallbackKeepsOnlyFilters(t *testing.T) {
+func TestStop_ItsFallbackKeepsADisabledTool(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, failovers["skipped"].configure)
 		p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
 		p.apply(1, restrictLarge("stop", `"level":"L3"`))
-		if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || !strings.Contains(lastBodyAt(t, s), "send_email") {
+		if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || strings.Contains(lastBodyAt(t, s), "send_email") {
 			t.Errorf("%d %s", a.status, lastBodyAt(t, s))
 		}
 	})

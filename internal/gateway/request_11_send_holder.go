@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/domain/effect"
 	"andon/internal/domain/explain"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
@@ -228,7 +229,7 @@ func (r *rounds) moveToHolder(holder *catalog.Model) bool {
 	}
 	r.x.place.passOver(r.model)
 	r.x.place.failed = r.model
-	r.route.Kept = append(slices.Clip(r.route.Kept), r.route.Model)
+	r.route.Kept = append(slices.Clip(r.route.Kept), effect.Left{Model: r.route.Model})
 	r.route.Model = holder.Facts()
 	r.model = holder
 	return true

@@ -71,9 +71,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return false
 	}
-	if answered(resp) {
-		x.noteProviderID(a.body)
-	}
+	a.readNames()
 	a.captureTools()
 	x.recording.copyResponse(a.body, a.whole)
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
@@ -104,6 +102,10 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	out = x.finishBody(c, resp, out)
 	if a.whole {
 		return a.sendWhole(out)
+	}
+	if a.hasResultLines() {
+		a.sendResultLines()
+		return true
 	}
 	a.sendInPieces(out)
 	return true
@@ -257,7 +259,7 @@ func (a *plainAnswer) observe() {
 	}
 	a.x.signals.tryAnswer(a.body)
 	if answered(a.resp) {
-		a.x.checkPinnedResponse(a.c, a.body)
+		a.x.checkPinnedResponse(a.c)
 	}
 }
 
@@ -383,7 +385,9 @@ func (a *plainAnswer) sendInPieces(piece []byte) {
 		}
 	}
 	x.ended(last)
-	x.noteProviderID(last)
+	if !x.names.hasModel && x.generates() {
+		x.readNames(c, last, true)
+	}
 	if c.state.CompareAndSwap(running, done) {
 		x.outcome.end(resultOK)
 	} else {

@@ -9,15 +9,11 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/ruleset"
-	"andon/internal/wire"
 )
 
 // A provider can answer one name with another model, for example after it has moved an alias. So stops also apply to
 // the model that a response names. The call remembers that model before it looks at the policy, so a new stop is either
 // seen here or finds the model in its sweep.
-
-// maxUnnamedEvents is how many events at the start of a stream are searched for the model's name. Pings may come first.
-const maxUnnamedEvents = 32
 
 // mayNameModel reports whether the response comes from a model now, as opposed to a stored one or an account's data.
 func (x *exchange) mayNameModel(c *call) bool {
@@ -27,17 +23,22 @@ func (x *exchange) mayNameModel(c *call) bool {
 // mustReadModel reports whether a stop needs the model of a response that is no stream, even if that comes at its end.
 func (a *plainAnswer) mustReadModel() bool {
 	x := a.x
-	namesModel := x.generates() || x.rt.Op == wire.OpEmbed || x.rt.Op == wire.OpModerate
-	return namesModel && answered(a.resp) && x.g.current.Load().StopsResponses
+	if !x.g.current.Load().StopsResponses || !answered(a.resp) {
+		return false
+	}
+	return x.rt.NamesModel(a.resp.Header.Get("Content-Type"))
+}
+
+// readNames notes the names in a response that is no stream. Only a stop needs those that follow the first model.
+func (a *plainAnswer) readNames() {
+	if needsAll := a.mustReadModel(); needsAll || answered(a.resp) && a.x.generates() {
+		a.x.readNames(a.c, a.body, needsAll)
+	}
 }
 
 // checkModel returns why a stop withholds a response that is no stream, and the model that may serve instead.
 func (a *plainAnswer) checkModel() (why *reason, fallback string) {
 	x := a.x
-	if !answered(a.resp) || !x.mayNameModel(a.c) || !x.generates() && !a.mustReadModel() {
-		return nil, ""
-	}
-	x.noteResponder(a.c, a.body)
 	why, fallback = x.decideResponse(a.c)
 	if why != nil && a.whole {
 		a.count() // The provider charges for it.
@@ -45,44 +46,20 @@ func (a *plainAnswer) checkModel() (why *reason, fallback string) {
 	return why, fallback
 }
 
-// checkModel returns why a stop withholds a stream. It decides that at the first event that names the stream's model.
-func (r *relay) checkModel(event []byte) *reason {
-	x := r.x
-	if r.unnamedEvents == maxUnnamedEvents || !x.mayNameModel(r.c) {
-		return r.withheld
+// checkModel returns why a stop withholds a stream. It decides that after each event that has named another model.
+func (r *relay) checkModel() *reason {
+	if r.x.names.isUndecided && r.withheld == nil {
+		r.x.names.isUndecided = false
+		r.withheld, r.fallback = r.x.decideResponse(r.c)
 	}
-	data, hasData := r.framer.Data(event, x.scratch[:0])
-	if !hasData {
-		return nil
-	}
-	if !x.noteResponder(r.c, data) {
-		r.unnamedEvents++
-		return nil
-	}
-	r.unnamedEvents = maxUnnamedEvents
-	r.withheld, r.fallback = x.decideResponse(r.c)
 	return r.withheld
-}
-
-// noteResponder stores the model that a response or an event names in the call. It reports whether there was a name.
-func (x *exchange) noteResponder(c *call, data []byte) bool {
-	_, name := wire.SplitResponseID(x.providerID) // The request's record has usually read it already.
-	if len(name) == 0 {
-		var room [128]byte
-		_, name = wire.SplitResponseID(wire.AppendResponseID(room[:0], x.rt, data))
-	}
-	if len(name) == 0 {
-		return false
-	}
-	c.responder.Store(x.catalog.FindResponder(name))
-	return true
 }
 
 // decideResponse returns why a stop withholds the response of the model that has answered, and the model that may
 // serve instead.
 func (x *exchange) decideResponse(c *call) (why *reason, fallback string) {
 	rl := x.g.current.Load()
-	if !rl.StopsResponses || !c.hasOtherResponder() {
+	if !rl.StopsResponses || c.responder.Load() == nil {
 		return nil, ""
 	}
 	now, _ := x.g.clock.Span()
@@ -100,12 +77,6 @@ func (x *exchange) decideResponse(c *call) (why *reason, fallback string) {
 	}
 	x.restoration.checked = false // The response is not of what a stage has given back, so no judge may count it.
 	return &reason{ruleset: rl, refused: stops.refused, varies: true}, c.findResponseFallback(stops.refused)
-}
-
-// hasOtherResponder reports whether the response has named a model or a version that the request did not.
-func (c *call) hasOtherResponder() bool {
-	responder := c.responder.Load()
-	return responder != nil && !responder.Repeats(c.model)
 }
 
 // responseTrials are reused, because every response to an alias needs one while any stop is active.
@@ -130,7 +101,11 @@ func (c *call) decideResponder(rl *ruleset.Ruleset, now correction.Span, isRunni
 		return stops
 	}
 	var room [catalog.MaxResponseModels]effect.Model
-	for _, m := range responder.AppendModels(room[:0], c.model) {
+	models := responder.AppendModels(room[:0], c.model)
+	for _, later := range c.listLaterResponders() {
+		models = later.AppendModels(models, c.model)
+	}
+	for _, m := range models {
 		t.Request = *c.asSent()
 		t.Request.Live = isRunning
 		m.Describe(&t.Request)

@@ -92,11 +92,11 @@ type relay struct {
 
 	pause time.Duration // for which it has waited for the provider since the last event that was no ping
 
-	pinEvents int // events that were searched for the name of a pinned model
+	hasCheckedPin bool
 
-	unnamedEvents int     // events that checkModel has searched; maxUnnamedEvents once it is done
-	withheld      *reason // why a stop withholds the stream
-	fallback      string  // the model that may then serve instead
+	eventsWithoutID int     // events that readNames has parsed
+	withheld        *reason // why a stop withholds the stream
+	fallback        string  // the model that may then serve instead
 }
 
 // run reads and passes on events until the stream is over. It returns what forward returns.
@@ -243,8 +243,9 @@ func (r *relay) frame(size int) (ready, end int, why *reason, corrupt error) {
 // it belongs to a sieve.Run, and nil otherwise.
 func (r *relay) observe(event, text, runData []byte) bool {
 	x := r.x
+	r.readNames(event, text, runData != nil)
 	if x.restoration.checked {
-		r.checkModel(event) // Even the first event can have content, which a stage must not judge if it is withheld.
+		r.checkModel() // Even the first event can have content, which a stage must not judge if it is withheld.
 	}
 	if x.signals.readsAnswer() {
 		x.signals.tapEvent(r.c, &r.framer, event)
@@ -253,8 +254,7 @@ func (r *relay) observe(event, text, runData []byte) bool {
 		r.copyEvent(event)
 	}
 	r.noteProgress(event)
-	r.checkPinnedEvent(event)
-	r.noteProviderID(event)
+	r.checkPinnedEvent()
 	x.rememberEvent(text)
 	notable := runData == nil && x.sieve.Notable(x.wr, text)
 	x.signals.tryEvent(event)
@@ -298,7 +298,7 @@ func (r *relay) check(event, text []byte, isInRun bool) (why *reason) {
 		r.known, why = x.first(c, &r.framer, event)
 		return why
 	}
-	return r.checkModel(event)
+	return r.checkModel()
 }
 
 // send passes on whole events, or what the filters have released instead. before is the framer's

@@ -15,30 +15,6 @@ func (g *Gateway) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
 }
 
-// lacksProviderID reports whether the record still needs the provider's ID. The model's name may be known already.
-func (x *exchange) lacksProviderID() bool {
-	return (len(x.providerID) == 0 || x.providerID[0] == 0) && x.g.recorder != nil
-}
-
-// noteProviderID looks for the provider's ID and the model's name in a response, or in a part of one.
-func (x *exchange) noteProviderID(data []byte) {
-	if x.lacksProviderID() && x.generates() {
-		if found := wire.AppendResponseID(x.providerID[:0], x.rt, data); len(found) > 0 {
-			x.providerID = found
-		}
-	}
-}
-
-// noteProviderID looks for the provider's ID in the first events of a stream.
-func (r *relay) noteProviderID(event []byte) {
-	const firstEvents = 32 // Pings may come before the ID.
-	if x := r.x; x.lacksProviderID() && x.tally.events < firstEvents {
-		if data, ok := r.framer.Data(event, x.scratch[:0]); ok {
-			x.noteProviderID(data)
-		}
-	}
-}
-
 // reportRequest records a request that has ended, if it was decided or is part of the report, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
 	x.reportAssumedRates(c.model)

@@ -151,9 +151,16 @@ func TestDocuments_TellTheSameStory(t *testing.T) {
 	})
 }
 
+// giveBackFailedVersions lifts c-1, and then the two stops that remain of it.
+func (w *documentedWithdrawal) giveBackFailedVersions() {
+	w.t.Helper()
+	w.run("lift c-1 --reason fixed --yes")
+	w.run("lift c-2 c-3 --reason needed --yes")
+}
+
 func TestDocuments_SayThatAFaultyVersionCanBeRequested(t *testing.T) {
 	runDocumentedWithdrawal(t, func(w *documentedWithdrawal) {
-		w.run("lift c-1 --reason fixed --yes")
+		w.giveBackFailedVersions()
 		w.run("incidents status i-1 resolved")
 		w.expectInAll(1, "Callers can still request version sim-large-2 and version sim-large-3, which failed our tests.")
 		time.Sleep(2 * time.Minute)
@@ -167,7 +174,7 @@ func TestDocuments_SayThatAFaultyVersionCanBeRequested(t *testing.T) {
 func TestDocuments_AnApprovedFilingStaysAndWarns(t *testing.T) {
 	runDocumentedWithdrawal(t, func(w *documentedWithdrawal) {
 		w.run("filings finalize f-1")
-		w.run("lift c-1 --reason fixed --yes")
+		w.giveBackFailedVersions()
 		w.expectIn(statementCommand, 1, "Access to the model sim-large is still restricted.")
 		w.expectIn("filings show f-1", 1, "Callers can still request a faulty version")
 	})
@@ -208,7 +215,7 @@ func TestDocuments_ACompletedPostmortemIgnoresLaterDeployments(t *testing.T) {
 
 func TestDocuments_HideTheEvalsOfAnotherMarkedIncident(t *testing.T) {
 	runDocumentedWithdrawal(t, func(w *documentedWithdrawal) {
-		w.run("lift c-1 --reason fixed --yes")
+		w.giveBackFailedVersions()
 		w.run("incidents create Latency --model sim-large --severity SEV-2")
 		w.run("filings create i-2 us-ca-sb53")
 		w.run("incidents mark i-1 RED --role commander")
@@ -227,7 +234,7 @@ func TestDocuments_HideTheEvalsOfAnotherMarkedIncident(t *testing.T) {
 
 func TestDocuments_GiveOnlyTheOutcomeOfAMarkedEval(t *testing.T) {
 	runDocumentedWithdrawal(t, func(w *documentedWithdrawal) {
-		w.run("lift c-1 --reason fixed --yes")
+		w.giveBackFailedVersions()
 		var incident api.Incident
 		w.read("incidents show i-1", &incident)
 		w.run(fmt.Sprint("incidents mark i-1 RED --role commander --entry ", incident.Attachments[0].Entry))

@@ -49,7 +49,7 @@ func (w *documentedWithdrawal) expectNotices(audience string, want ...string) (n
 
 func TestNotices_KeptStopsAndLaterStagesSendNothing(t *testing.T) {
 	runDocumentedWithdrawal(t, func(w *documentedWithdrawal) {
-		w.run("lift c-1 --reason replaced --yes")
+		w.giveBackFailedVersions()
 		folder := w.t.TempDir()
 		if err := os.WriteFile(filepath.Join(folder, "plan.yaml"), []byte(hostedPlan), 0o600); err != nil {
 			w.t.Fatal(err)
@@ -67,7 +67,7 @@ func TestNotices_KeptStopsAndLaterStagesSendNothing(t *testing.T) {
 		w.sendTraffic()
 		w.expectIn(postmortemCommand, 1, "The versions sim-large-2 and sim-large-3 remain stopped.")
 
-		w.expectIn("notices show "+w.expectNotices("staff", "first", "update", "last").ID, 1, "(c-3, c-4)")
+		w.expectIn("notices show "+w.expectNotices("staff", "first", "update", "last").ID, 1, "(c-5, c-6)")
 		w.expectIn("notices show "+w.expectNotices("dependants", "first", "update", "last").ID, 1, "You can use sim-large again. Its version is sim-large-4")
 		w.expectIn("notices show "+w.expectNotices("partners", "first", "last").ID, 1, "fixed version, sim-large-4")
 		var incident api.Incident

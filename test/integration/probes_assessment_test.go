@@ -240,7 +240,7 @@ func TestAssessment_HooksRaiseADoubtOnlyAfterACheckWithoutAModel(t *testing.T) {
 	})
 }
 
-func TestAssessment_FallbackBypassesARestriction(t *testing.T) {
+func TestAssessment_AStopsFallbackLeavesOtherRestrictionsVerified(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in, _ := startServingFleet(t)
@@ -250,14 +250,11 @@ func TestAssessment_FallbackBypassesARestriction(t *testing.T) {
 		stop := in.apply("stop", `{"level":"L3"}`, `{"models":["sim-large"]}`)
 		after := in.apply("rate", `{"metric":"requests","limit":1,"window":"1m"}`, `{"models":["sim-large"]}`)
 		for _, id := range []string{before, after} {
-			if a := in.assess(id); !a.HasDoubt(api.DoubtFallbackBypass) {
+			if a := in.assess(id); len(a.Doubts) > 0 {
 				t.Errorf("%s: %+v", id, a)
 			}
 		}
 		in.expectDoubts(stop)
-
-		in.apply("stop", `{"level":"L3"}`, `{"models":["sim-small"]}`)
-		in.awaitVerdict(before, api.VerdictVerified)
 	})
 }
 

@@ -341,39 +341,30 @@ func TestWithheld_SuggestsNoPinToAStoppedEntry(t *testing.T) {
 	})
 }
 
-func TestNamesake_IsStoppedBeforeTheIncidentIsContained(t *testing.T) {
-	runAliasWorld(t, aliasConfig+"    - {name: "+goodSnapshot+", upstream: hosted}\n", func(w *aliasWorld) {
-		w.run("incidents", "create", "Withdrawal", "--model", "gpt-x", "--severity", "SEV-2")
-		for _, step := range [][2]string{{"gpt-x", "next: andon stop " + goodSnapshot}, {goodSnapshot, "next: andon incidents status i-1 contained"}} {
-			w.change("stop " + step[0] + " --incident i-1")
-			time.Sleep(reportTime)
-			if output := w.run("incidents", "show", "i-1"); !strings.Contains(output, step[1]) {
-				w.t.Errorf("after the stop of %s, the output lacks %q:\n%s", step[0], step[1], output)
-			}
-		}
-	})
-}
-
-func TestNamesake_RaisesADoubtUntilItIsStopped(t *testing.T) {
+func TestStop_CoversListedSnapshotsAndFineTunes(t *testing.T) {
 	const tuned = "ft:" + badSnapshot + ":acme:support:1"
-	for name, c := range map[string]struct{ listed, stop, remedy string }{
-		"a snapshot":                 {goodSnapshot, "stop gpt-x", "stop " + goodSnapshot},
-		"the stopped snapshot":       {badSnapshot, "stop gpt-x --org acme", "stop " + badSnapshot + " --org acme"},
-		"a fine-tune":                {tuned, "stop gpt-x", "stop " + tuned},
-		"a fine-tune of the version": {tuned, stopSnapshot, "stop " + tuned + " --fallback none"},
-		"another snapshot":           {goodSnapshot, stopSnapshot, ""},
-		"the fallback":               {goodSnapshot, "stop gpt-x --fallback " + goodSnapshot, ""},
-		"a similar name":             {"gpt-x-mini-2026-12-01", "stop gpt-x", ""},
-		"a stop of new sessions":     {goodSnapshot, "stop gpt-x --level L1", ""},
-		"a failover":                 {goodSnapshot, "failover gpt-x --to spare --yes", ""},
+	for name, c := range map[string]struct {
+		listed, stop string
+		isCovered    bool
+	}{
+		"a snapshot":                 {goodSnapshot, "stop gpt-x --fallback none", true},
+		"the stopped snapshot":       {badSnapshot, "stop gpt-x --org acme --fallback none", true},
+		"a fine-tune":                {tuned, "stop gpt-x --fallback none", true},
+		"a fine-tune of the version": {tuned, stopSnapshot + " --fallback none", true},
+		"another snapshot":           {goodSnapshot, stopSnapshot, false},
+		"the fallback":               {goodSnapshot, "stop gpt-x --fallback " + goodSnapshot, false},
+		"a similar name":             {"gpt-x-mini-2026-12-01", "stop gpt-x", false},
+		"a failover":                 {goodSnapshot, "failover gpt-x --to spare --yes", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runAliasWorld(t, aliasConfig+`    - {name: "`+c.listed+`", upstream: hosted}`+"\n", func(w *aliasWorld) {
 				w.change(c.stop)
-				if c.remedy != "" {
-					w.follow(w.expectVerdict(api.VerdictDoubtful, api.DoubtDerivativeServed).Action, c.remedy)
-				}
 				w.expectVerdict(api.VerdictVerified)
+				want := c.listed
+				if c.isCovered {
+					want = ""
+				}
+				w.expectServed("acme", c.listed, promptPlain, want)
 			})
 		})
 	}

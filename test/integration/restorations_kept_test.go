@@ -251,8 +251,8 @@ func TestKeptStops_FaultyDefaultNeedsAnOverride(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := startWithdrawal(t, "", "")
-		w.testVersion("sim-large-3", "failed")
 		w.run("pin sim-large sim-large-3 --reason deployed --yes")
+		w.testVersion("sim-large-3", "failed")
 		w.restore("c-1", "andon restorations override rs-1")
 		time.Sleep(time.Minute)
 		w.expectServed("acme", "")
@@ -269,8 +269,9 @@ func TestKeptStops_FailoverKeepsNothing(t *testing.T) {
 		w := startWithdrawal(t, "", "")
 		w.testVersion("sim-large-4", "passed")
 		w.run("lift c-1 --reason fixed --yes")
+		w.run("lift c-2 --reason needed --yes")
 		w.run("failover sim-large --to sim-small --reason outage --yes")
-		w.restore("c-2")
+		w.restore("c-3")
 		w.expectServed("acme", "1 2 3 4")
 	})
 }

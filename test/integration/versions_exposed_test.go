@@ -11,8 +11,10 @@ import (
 func TestExposed_IsShownUntilTheVersionIsStopped(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
 		f.expectRoutes()
+		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.expectRoutes()
 		for _, command := range [][]string{
-			{"lift", "c-1", "--reason", "fixed", "--yes"},
+			{"lift", "c-2", "--reason", "needed", "--yes"},
 			{"incidents", "status", "i-1", "resolved"},
 			{"incidents", "close", "i-1", "resolved"},
 			{"incidents", "show", "i-1"},
@@ -33,13 +35,12 @@ func TestExposed_IsShownUntilTheVersionIsStopped(t *testing.T) {
 	})
 }
 
-func TestExposed_ByAPin(t *testing.T) {
+func TestExposed_NotByANewPin(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
-		f.run("lift", "c-1", "--reason", "fixed", "--yes")
-		f.run("pin", "big", "big-1", "--org", "acme", "--reason", "they asked", "--yes")
-		f.follow(f.expectRoutes(api.ExposedByPin)[0].Action)
-		if f.gets("big", "big-1") {
-			t.Error("the pin still serves big-1")
+		f.giveBackFaultyVersion()
+		output, code := f.RunCommand("pin", "big", "big-1", "--org", "acme", "--reason", "they asked", "--yes")
+		if code == 0 || f.gets("big", "big-1") {
+			t.Error("the pin to a failed version was accepted:", output)
 		}
 	})
 }
@@ -56,7 +57,7 @@ func TestExposed_ToExemptCallersIsAChore(t *testing.T) {
 
 func TestExposed_RespectsMarkings(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
-		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.giveBackFaultyVersion()
 		outsider := readAsAdministrator(f, ops.Send(ops.CreateOperator, api.NewOperator{Name: "responder-1", Roles: []string{"responder"}}))
 		f.run("incidents", "mark", "i-1", "RED", "--operator", "op-1")
 		f.moveAlias("big-1")
@@ -71,7 +72,7 @@ func TestExposed_RespectsMarkings(t *testing.T) {
 func TestExposed_StopGetsTheMarkingOfAClosedIncident(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
 		f.run("incidents", "mark", "i-1", "RED", "--operator", "op-1")
-		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.giveBackFaultyVersion()
 		f.run("incidents", "status", "i-1", "resolved")
 		f.run("incidents", "close", "i-1", "resolved")
 		reopened := f.run(f.expectRoutes(api.ExposedByName)[0].Action.ListWords()...)
@@ -80,7 +81,7 @@ func TestExposed_StopGetsTheMarkingOfAClosedIncident(t *testing.T) {
 			t.Error("the reopened incident does not lead to the stop")
 		}
 		f.follow(stop)
-		if readAsAdministrator(f, ops.Call(ops.GetCorrection, "c-2")).Incident != "i-1" || f.gets("big-1", "big-1") {
+		if readAsAdministrator(f, ops.Call(ops.GetCorrection, "c-3")).Incident != "i-1" || f.gets("big-1", "big-1") {
 			t.Error("big-1 should be stopped as a part of i-1")
 		}
 	})

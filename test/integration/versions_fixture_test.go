@@ -144,3 +144,10 @@ func (f *evaluatedFix) expectRestoration(state string) api.Restoration {
 	}
 	return r
 }
+
+// giveBackFaultyVersion lifts c-1, and then the stop of big-1 that remains of it.
+func (f *evaluatedFix) giveBackFaultyVersion() {
+	f.t.Helper()
+	f.run("lift", "c-1", "--reason", "fixed", "--yes")
+	f.run("lift", "c-2", "--reason", "needed", "--yes")
+}

@@ -30,7 +30,7 @@ func TestRollOut_WrongUpstreamModelServesNoStoppedVersion(t *testing.T) {
 
 func TestRollOut_WrongUpstreamModelIsNotBlamedOnTheProvider(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
-		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.giveBackFaultyVersion()
 		f.RollOut(strings.Replace(aliasedFixConfig, "big-live", "big-1", 1))
 		f.sendTraffic(10 * time.Second)
 		namesGateway := func(item api.WaitingItem) bool {
@@ -60,7 +60,7 @@ func TestRollOut_RestorationNamesTheGatewaysThatDiffer(t *testing.T) {
 func TestRequests_CallersOfAVersionMentionFallbacks(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *evaluatedFix) {
 		f.RollOut(aliasedFixConfig + "    - {name: small, upstream: sim}\n")
-		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.giveBackFaultyVersion()
 		f.run("stop", "big", "--version", "big-1", "--fallback", "small", "--reason", "faulty", "--yes")
 		for range 3 {
 			f.gets("big-1", "small")

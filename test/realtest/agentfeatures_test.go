@@ -184,3 +184,18 @@ func TestAgentFeatures_AForkOfCodexStaysStopped(t *testing.T) {
 	}
 	h.finish(t, h.mark("shell")).expectEffects(t, "shell")
 }
+
+// Gemini CLI cuts the middle out of a name of more than 63 characters, and with it the end of the server's name.
+func TestAgentFeatures_APrefixDisablesAToolWhoseNameGeminiCLIShortens(t *testing.T) {
+	const server = "awslabs.aws-serverless-mcp-server-with-a-very-long-name-indeed"
+	agent := *realGeminiCLI
+	agent.formatUserSettings = func(setup agentSetup, mcpCommand []string) string {
+		return strings.Replace(realGeminiCLI.formatUserSettings(setup, mcpCommand), `"everything":`, `"`+server+`":`, 1)
+	}
+	whole := "mcp_" + server + "_echo"
+	echo := agent.callTool(whole[:30]+"..."+whole[len(whole)-30:], jsonObject{"message": "hello"})
+	h := newHookedAgent(t, &agent)
+	h.finish(t, h.mark("shell"), echo).expectEffects(t, "shell", "echo")
+	h.andon.correct(t, "disable", "tool:mcp__"+server+"__*", "--all")
+	h.finish(t, h.mark("shell"), echo).expectEffects(t, "shell")
+}

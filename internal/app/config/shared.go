@@ -27,7 +27,7 @@ func PlacementOf(name string) Placement {
 	switch top {
 	case "ca.crt", "ledger.pub", "ledger.key.pub", "alert-destinations.json":
 		return Shared | Local
-	case "ca", "ca.next", "ca.seed", "ledger.key", "order.key", "keys", "pseudonyms.key", "fingerprints.key", "campaigns", "status-page.key", "peer.key", "peers", "model-versions.json", "seen-scopes.json",
+	case "ca", "ca.next", "ca.seed", "ledger.key", "order.key", "keys", "pseudonyms.key", "fingerprints.key", "campaigns", "status-page.key", "peer.key", "peers", "model-versions.json", "last-catalog.json", "seen-scopes.json",
 		"correction-hits.json", "clickhouse-server.json", "reviewed-sessions", "background-jobs.jsonl",
 		"people.json", "alerts.json", "alert-health.json", "open-alerts", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
 		return Shared

@@ -2,8 +2,7 @@ package setup
 
 // This file turns the providers' lists into entries of gateway.models.
 //
-// A snapshot or a fine-tune with an entry of its own would be a separate model, which a stop of the original misses.
-// So it gets no entry, and gateways find it by the rule of correction.FindModel.
+// A snapshot or a fine-tune gets no entry, because gateways find it by the rule of correction.FindModel.
 
 import (
 	"cmp"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 )
 
@@ -36,6 +36,9 @@ func arrangeModels(selfHosted []settings.Model, lists []*modelList) []settings.M
 		a.linkToOriginal(&a.models[i])
 	}
 	a.addVersions()
+	for _, list := range lists {
+		a.linkSynonyms(list)
+	}
 	return slices.Concat(a.models[len(selfHosted):], a.models[:len(selfHosted)])
 }
 
@@ -86,6 +89,7 @@ func (a *arrangement) isRenamed(name string) bool {
 // addList adds a provider's models in alphabetical order, because providers list them in no stable order.
 func (a *arrangement) addList(list *modelList) {
 	groups := groupVariants(list.names)
+	list.mergeSynonyms(groups)
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		m := settings.Model{Name: name, Upstream: list.provider}
 		if a.isTaken[name] {
@@ -138,6 +142,49 @@ func (a *arrangement) addVersions() {
 		})
 		if found.Model != owner.Name || found.Version != name || isResold[name] {
 			owner.Versions = append(owner.Versions, settings.Version{Version: name})
+		}
+	}
+}
+
+// mergeSynonyms leaves one group for the models that the provider declares to be one. That is an undated name, because
+// the provider can move it to a later model. A group with variants stays apart, because only one of them is that model.
+func (l *modelList) mergeSynonyms(groups map[string][]string) {
+	for _, name := range slices.Sorted(maps.Keys(l.synonyms)) {
+		if _, isEntry := groups[name]; !isEntry || hasOwnDate(name) {
+			continue
+		}
+		for _, other := range l.synonyms[name] {
+			if variants, isEntry := groups[other]; isEntry && len(variants) == 0 {
+				delete(groups, other)
+			}
+		}
+	}
+}
+
+// hasOwnDate reports whether a name ends with a date, and not with -latest.
+func hasOwnDate(name string) bool {
+	_, date := effect.SplitDate(name)
+	return date != ""
+}
+
+// linkSynonyms gives each entry the other names that its provider declares for it. A dated one is its current version.
+func (a *arrangement) linkSynonyms(list *modelList) {
+	for i := range a.models {
+		m := &a.models[i]
+		if m.Upstream != list.provider || m.UpstreamModel != "" || m.Base != "" {
+			continue
+		}
+		for _, other := range list.synonyms[m.Name] {
+			switch {
+			case a.isTaken[other]:
+			case !hasOwnDate(other):
+				m.Aliases = append(m.Aliases, other)
+			case m.Version == "" && slices.Contains(list.names, other):
+				m.Version = other
+			default: // A response can have this name, although the list does not.
+				m.Versions = append(m.Versions, settings.Version{Version: other})
+			}
+			a.isTaken[other] = true
 		}
 	}
 }

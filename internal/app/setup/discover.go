@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/netx"
@@ -100,12 +101,18 @@ func (f *File) askProvider(ctx context.Context, transport http.RoundTripper, p P
 	return list, nil
 }
 
-// findUnlistedDefaults returns the default models that the provider serves although its list may lack them.
+// findUnlistedDefaults returns the models that the provider serves although its list may lack them.
 func (p *Provider) findUnlistedDefaults(listed []string) []string {
 	if p.Name == "perplexity" { // Its list has only the names for its Agent API.
 		return p.Models
 	}
-	return slicesx.Filter(p.Models, func(model string) bool { // Anthropic lists some models only by their snapshots.
+	if p.Name == "anthropic" { // It lists some models only by their snapshots, and serves each under its name without the date.
+		return slicesx.Map(listed, func(name string) string {
+			family, _ := effect.SplitDate(name)
+			return family
+		})
+	}
+	return slicesx.Filter(p.Models, func(model string) bool {
 		return slices.ContainsFunc(listed, func(name string) bool {
 			found, ok := findModel(name, func(other string) bool { return other == model })
 			return ok && found.Version == name && !found.Tuned

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -168,13 +169,13 @@ func TestDiscover_ReadsAllPages(t *testing.T) {
 		expectEntries(t, f, `
 {name: claude-haiku-5-5, upstream: anthropic}
 {name: claude-x, upstream: anthropic}
-{name: claude-y-20260101, upstream: anthropic}
+{name: claude-y, upstream: anthropic}
 {name: embed, upstream: gemini}
 {name: gemini-x, upstream: gemini}
 {name: gemini-x-chat, upstream: gemini}
 {name: claude-haiku-5-5-chat, upstream: anthropic-chat, upstream_model: claude-haiku-5-5, same_as: claude-haiku-5-5}
 {name: claude-x-chat, upstream: anthropic-chat, upstream_model: claude-x, same_as: claude-x}
-{name: claude-y-20260101-chat, upstream: anthropic-chat, upstream_model: claude-y-20260101, same_as: claude-y-20260101}
+{name: claude-y-chat, upstream: anthropic-chat, upstream_model: claude-y, same_as: claude-y}
 {name: gemini-x-chat-2, upstream: gemini-chat, upstream_model: gemini-x, same_as: gemini-x}
 {name: gemini-x-chat-chat, upstream: gemini-chat, upstream_model: gemini-x-chat, same_as: gemini-x-chat}
 `)
@@ -315,4 +316,22 @@ func FuzzModelList(f *testing.F) {
 		file.AddChatEntries()
 		expectValidFile(t, file)
 	})
+}
+
+func TestArrangeModels_LinksTheNamesThatAListDeclaresToBeOneModel(t *testing.T) {
+	t.Parallel()
+	list := &modelList{provider: "mistral", synonyms: map[string][]string{}}
+	const page = `{"data":[{"id":"large-2512","aliases":["large-latest"]},{"id":"large-latest","aliases":["large-2512"]},` +
+		`{"id":"large-2411"},{"id":"maker/small-4","canonical_slug":"maker/4-small-20260217"}]}`
+	if _, err := list.addPage([]byte(page), ""); err != nil {
+		t.Fatal(err)
+	}
+	want := []settings.Model{
+		{Name: "large-2411", Upstream: "mistral"},
+		{Name: "large-latest", Upstream: "mistral", Version: "large-2512"},
+		{Name: "maker/small-4", Upstream: "mistral", Versions: []settings.Version{{Version: "maker/4-small-20260217"}}},
+	}
+	if got := arrangeModels(nil, []*modelList{list}); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v", got)
+	}
 }

@@ -177,7 +177,7 @@ func upstreamFields(u *settings.Upstream) []field {
 
 func modelFields(m *settings.Model) []field {
 	out := []field{{"name", scalar(m.Name)}, {"upstream", scalar(m.Upstream)}}
-	for _, f := range []field{{"upstream_model", m.UpstreamModel}, {"base", m.Base}, {"same_as", m.SameAs},
+	for _, f := range []field{{"version", m.Version}, {"upstream_model", m.UpstreamModel}, {"base", m.Base}, {"same_as", m.SameAs},
 		{"fallback", m.Fallback}, {"on_failing", m.OnFailing}} {
 		if f.value != "" {
 			out = append(out, field{f.key, scalar(f.value)})

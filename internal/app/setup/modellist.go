@@ -30,6 +30,7 @@ const (
 	maxListBytes   = 16 << 20
 	maxListPages   = 100
 	maxListedNames = 10_000
+	maxSynonyms    = 16 // of one name
 )
 
 const (
@@ -66,13 +67,18 @@ func (e *listError) Error() string { return e.cause }
 type modelList struct {
 	provider  string
 	names     []string
-	lacksChat map[string]bool // the models that are known to generate no text, such as those for embeddings
-	invalid   int             // how many names were left out
+	lacksChat map[string]bool     // the models that are known to generate no text, such as those for embeddings
+	synonyms  map[string][]string // the other names that the provider declares for a listed one
+	invalid   int                 // how many names were left out
 }
 
 // modelPage is one page of a list, in the format of OpenAI, Anthropic or Gemini.
 type modelPage struct {
-	Data    []struct{ ID string }
+	Data []struct {
+		ID        string
+		Aliases   []string // from Mistral
+		Canonical string   `json:"canonical_slug"` // from OpenRouter
+	}
 	HasMore bool   `json:"has_more"` // from Anthropic
 	LastID  string `json:"last_id"`
 
@@ -91,7 +97,7 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9@~][A-Za-z0-9@~_.:/+=#-]{0,199}$`
 func (p *Provider) fetchModels(ctx context.Context, transport http.RoundTripper, key string) (*modelList, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	list := &modelList{provider: p.Name, lacksChat: map[string]bool{}}
+	list := &modelList{provider: p.Name, lacksChat: map[string]bool{}, synonyms: map[string][]string{}}
 	remainingBytes := maxListBytes
 	cursor := ""
 	for range maxListPages {
@@ -210,6 +216,11 @@ func (l *modelList) addPage(data []byte, key string) (cursor string, err error) 
 	}
 	for _, model := range page.Data {
 		l.addName(model.ID, key)
+		for _, other := range append(model.Aliases, model.Canonical) {
+			if other != model.ID && validName.MatchString(other) && !showsKey(other, key) && len(l.synonyms[model.ID]) < maxSynonyms {
+				l.synonyms[model.ID] = append(l.synonyms[model.ID], other)
+			}
+		}
 	}
 	for _, model := range page.Models {
 		name := strings.TrimPrefix(model.Name, "models/")

@@ -92,6 +92,9 @@ func (c *command) lift(cmd *cobra.Command, args []string, o *liftOptions) error 
 		return err
 	}
 	body := api.LiftCorrections{Reason: o.reason, AtOnce: o.atOnce, OverrideCriteria: o.override, Announcement: o.announcement}
+	if o.which.yes {
+		body.Accept = []string{api.WarningAliasNotMoved}
+	}
 	held.addTo(&body)
 	defer c.stillRefused(ctx, &o.which.named, ids)
 	err = c.liftAll(ctx, ids, body, &o.changeOptions)

@@ -23,7 +23,7 @@ type which struct {
 func (w *which) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&w.mine, "mine", false, "lift all active and scheduled corrections that you created")
 	cmd.Flags().BoolVar(&w.all, "all", false, "lift all active and scheduled corrections")
-	cmd.Flags().BoolVar(&w.yes, "yes", false, "do not ask before lifting corrections that other operators created, or filters that hold requests")
+	cmd.Flags().BoolVar(&w.yes, "yes", false, "do not ask before lifting corrections that other operators created, filters that hold requests, or a pin whose alias may not have moved")
 }
 
 // ids returns the corrections that the arguments name: by id, by what they reach, by who made

@@ -64,8 +64,10 @@ func Meant(named []api.NamedModel) (out []string) {
 	for _, n := range named {
 		what := n.Name + " is another name for model " + n.Model
 		switch {
+		case n.Linked && n.Version != "":
+			what = n.Name + " is included, because it serves a version of " + n.Model
 		case n.Linked:
-			what = n.Name + " is included, because the same server runs the same model for it as for " + n.Model
+			what = n.Name + " is included, because it serves the same model as " + n.Model
 		case strings.HasPrefix(n.Version, "ft:"):
 			what = n.Name + " is a fine-tune of " + n.Model
 		case n.Version != "" && n.Version != n.Name:

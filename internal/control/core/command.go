@@ -28,6 +28,7 @@ type Draft struct {
 // commit and take show when each is called and which locks are held.
 type Hooks struct {
 	StillMay func(ctx context.Context, s *state.State, actor string) error     // error if the caller has lost the right to the command
+	Keep     func(s *state.State, drafts []Draft) []Draft                      // adds the stops that remain of the corrections that these entries end
 	Heard    func([]Draft) bool                                                // whether gateways have reported what a restored ledger lacks
 	Hear     func(context.Context)                                             // waits for those reports; no lock is held
 	Evidence func(ctx context.Context, s *state.State, drafts []Draft) []Draft // adds entries for evidence that these entries require
@@ -102,6 +103,9 @@ func (c *Core) commit(ctx context.Context, queue *syncx.LongMutex, actor string,
 		drafts, err := decide(c.state, now)
 		if err != nil || len(drafts) == 0 {
 			return nil, err
+		}
+		if c.Hooks.Keep != nil {
+			drafts = c.Hooks.Keep(c.state, drafts)
 		}
 		if t, ok := ctx.Value(trialKey{}).(*Trial); ok {
 			t.Drafts = drafts

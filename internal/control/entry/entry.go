@@ -56,7 +56,7 @@ type CreatedBody struct {
 	PostponedExpiry time.Time                  `json:"postponed_expiry,omitzero"` // its expiry, which applies once its criteria are met
 	ExpiryCanWait   bool                       `json:"expiry_can_wait,omitzero"`  // missing criteria postpone its expiry too, if a plan requires binding ones
 
-	KeptBy   string `json:"kept_by,omitempty"`   // the restoration that keeps a version or a model stopped with it
+	KeptBy   string `json:"kept_by,omitempty"`   // the restoration or the eval that keeps a version or a model stopped with it
 	KeptFrom string `json:"kept_from,omitempty"` // with kept_by: the stop of which it continues a part
 }
 

@@ -145,6 +145,9 @@ func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wordi
 	c := b.Correction
 	if b.KeptBy != "" {
 		kept := words.Join(" of ", words.And(c.Scope.Versions), words.And(c.Scope.Models))
+		if !strings.HasPrefix(b.KeptBy, "rs-") {
+			return "kept " + kept + " stopped (" + c.ID + ") for the end of " + b.KeptFrom
+		}
 		if b.With != "" {
 			return "kept " + kept + " stopped for a dependent system (" + c.ID + ") in restoration " + b.KeptBy
 		}

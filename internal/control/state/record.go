@@ -52,7 +52,7 @@ type Record struct {
 
 	listAtEnd *correction.ListSize // see MeasureList
 
-	// KeptBy is the restoration that created this stop, to keep a faulty or untested version stopped. Such a stop
+	// KeptBy is the restoration or the eval for which this stop was created, to keep a faulty or untested version stopped. Such a stop
 	// continues a part of the stop KeptFrom, so it restricts nobody further. Its copies for dependent systems have both too.
 	KeptBy   string
 	KeptFrom string

@@ -2,6 +2,7 @@ package effect
 
 import (
 	"reflect"
+	"slices"
 
 	"andon/correction"
 )
@@ -10,15 +11,18 @@ import (
 // apply to all models alike.
 type ModelIndex struct {
 	possible, certain *correction.Policy // with one stop for each correction
+	ofOneEntry        map[string]bool    // the corrections that do not follow origins, by ID
 }
 
 // IndexByModel builds the index of a policy.
 func IndexByModel(policy *correction.Policy) (*ModelIndex, error) {
 	var wide, narrow []correction.Correction
+	ofOneEntry := map[string]bool{}
 	policy.Each(func(r *correction.Rule) bool {
 		if c := r.Correction; c.Mode != correction.Shadow && dependsOnModel(c) {
 			wide = append(wide, stopModelsOf(c, true))
 			narrow = append(narrow, stopModelsOf(c, false))
+			ofOneEntry[c.ID] = isOfOneEntry(c)
 		}
 		return true
 	})
@@ -30,7 +34,7 @@ func IndexByModel(policy *correction.Policy) (*ModelIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ModelIndex{possible: possible, certain: certain}, nil
+	return &ModelIndex{possible: possible, certain: certain, ofOneEntry: ofOneEntry}, nil
 }
 
 // Has reports whether the index has a correction.
@@ -43,10 +47,20 @@ func (x *ModelIndex) Has(id string) (found bool) {
 }
 
 // ListPossible returns the IDs of the corrections that may restrict a model.
-func (x *ModelIndex) ListPossible(m Model) []string { return listStopsOf(x.possible, &m) }
+func (x *ModelIndex) ListPossible(m Model) []string { return x.list(x.possible, m) }
 
 // ListCertain leaves out those that an expression or an exception may keep from the model.
-func (x *ModelIndex) ListCertain(m Model) []string { return listStopsOf(x.certain, &m) }
+func (x *ModelIndex) ListCertain(m Model) []string { return x.list(x.certain, m) }
+
+func (x *ModelIndex) list(policy *correction.Policy, m Model) []string {
+	ids := listStopsOf(policy, &m)
+	if m.Origins.Find(m.Base, m.Derivative) == nil {
+		return ids
+	}
+	m.Origins = nil
+	own := listStopsOf(policy, &m)
+	return slices.DeleteFunc(ids, func(id string) bool { return x.ofOneEntry[id] && !slices.Contains(own, id) })
+}
 
 // ListScopedModels returns the names of models in the scopes of enforced corrections. Names can repeat.
 func ListScopedModels(policy *correction.Policy) (names []string) {
@@ -96,6 +110,7 @@ func stopModelsOf(c *correction.Correction, isWide bool) correction.Correction {
 	stop := correction.Correction{ID: c.ID, Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Reason: c.Reason}
 	stop.Scope = correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, OnlyNamed: c.Scope.OnlyNamed}
 	stop.Covers = c.Covers
+	stop.Fallback = findSparedFallback(c)
 	stop.Scope.All = len(c.Scope.Models)+len(c.Scope.Versions) == 0
 	hasExpression := hasModelExpression(&c.Scope)
 	stop.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {

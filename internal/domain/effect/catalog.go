@@ -17,6 +17,8 @@ type Entry struct {
 	Version  string            // Empty if the configuration names none.
 	Versions map[string]string // The versions that a pin can require, each with its own upstream or "".
 
+	SentAs map[string]string // The provider's name for each listed version, and with "" for the current one, if it differs.
+
 	TunedFrom   string // The entry that it is a fine-tune of.
 	SameAs      string // The model that it resells, if that has another name.
 	BaseVersion string // For a reseller, the version or fine-tune that it resells, if that is known.
@@ -67,6 +69,7 @@ func NewCatalog(entries []Entry) Catalog {
 		c[e.Name] = m
 	}
 	c.Link()
+	c.linkOrigins(entries)
 	return c
 }
 

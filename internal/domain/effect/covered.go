@@ -69,6 +69,7 @@ func JudgeModels(c *correction.Correction) (func(*Model) bool, error) {
 		Except: split.modelExcept,
 		Covers: c.Covers,
 	}
+	rule.Fallback = findSparedFallback(c)
 	policy, err := correction.Compile([]correction.Correction{rule})
 	if err != nil {
 		return nil, err

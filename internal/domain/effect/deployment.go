@@ -36,7 +36,7 @@ func (c Catalog) FindSameVersion(m *Model, name string) (same Model, ok bool) {
 // findOrigin returns the model that the request has left in its first failover, or else the one that it is at.
 func (r *Route) findOrigin() *Model {
 	if len(r.Kept) > 0 {
-		return &r.Kept[0]
+		return &r.Kept[0].Model
 	}
 	return &r.Model
 }

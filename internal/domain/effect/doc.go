@@ -14,7 +14,7 @@
 // No other package follows fallbacks or pins, so a preview, a notice or a proof cannot disagree with a
 // gateway. A test in test/repository checks that.
 //
-// The package is pure: it does no I/O and reads no clock. Next, FallBack and Resolve neither allocate nor
-// lock. Forecasts are about plain requests. They leave out what depends on a request's content or on
+// The package is pure: it does no I/O and reads no clock. Next and Resolve take no lock, and only a request that goes
+// to a fallback allocates. Forecasts are about plain requests. They leave out what depends on a request's content or on
 // counters, such as disabled features, filters and rate limits.
 package effect

@@ -79,7 +79,7 @@ func (c Catalog) OutsideScope(d correction.Dimension, scope, except *correction.
 		return excepted
 	}
 	for _, v := range excepted {
-		if !slices.ContainsFunc(scoped, func(s string) bool { return c.valuesOverlap(d, s, v) }) {
+		if !slices.ContainsFunc(scoped, func(s string) bool { return c.valuesOverlap(d, s, v) || d == correction.DimModels && c.hasOrigin(v, s) }) {
 			outside = append(outside, v)
 		}
 	}

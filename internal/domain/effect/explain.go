@@ -155,7 +155,6 @@ func (e *Explainer) listUnwritable(channel Channel, changing []*correction.Rule)
 
 func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.Request) api.ExplainedModel {
 	var refusing, changing, pins, undecided []*correction.Rule
-	var following []*correction.Rule // those of changing that still apply if the request is served in the end
 	var v correction.Verdict
 	route := NewRoute(m, channel.Constraints())
 	t := Trial{Request: caller, Channel: channel}
@@ -165,11 +164,6 @@ func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.R
 		}
 		e.changing.Decide(&t.Request, e.world.Now, &v)
 		changing = append(changing, v.Refused...)
-		for _, r := range v.Refused {
-			if step.Kind == Serve || !StaysWithModel(e.byID[r.Correction.ID]) {
-				following = append(following, r)
-			}
-		}
 		e.undecided.Decide(&t.Request, e.world.Now, &v)
 		undecided = append(undecided, v.Refused...)
 	}
@@ -181,9 +175,6 @@ func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.R
 		}
 		pins = nil
 		last, failover = e.world.Resolve(&route, &t, visit), cmp.Or(failover, f.Cause)
-	}
-	if last.Kind == Serve {
-		changing = following
 	}
 	caps := slices.DeleteFunc(t.Verdict.Limits, func(r *correction.Rule) bool { return !r.IsCap() })
 	if unwritable := e.listUnwritable(channel, changing); last.Kind == Serve && unwritable != nil {

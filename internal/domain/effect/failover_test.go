@@ -1,7 +1,6 @@
 package effect
 
 import (
-	"reflect"
 	"slices"
 	"testing"
 
@@ -18,23 +17,20 @@ const (
 	onBig      = `{"models":["big"]}`
 )
 
-func TestResolve_OnlyAFailoverKeepsRestrictions(t *testing.T) {
+func TestResolve_AFallbackKeepsRestrictionsButNoPin(t *testing.T) {
 	t.Parallel()
 	models := Catalog{"big": new(testModels.Model("big")), "small": new(testModels.Model("small"))}
 	models["big"].OnStale = StaleFallBack
-	for name, c := range map[string]struct {
-		more  []string
-		limit int64
-	}{
-		"no lease":                 {nil, 5},
-		"a stop":                   {[]string{stop + onBig}, 0},
-		"an operator's failover":   {[]string{failoverOn + onBig}, 5},
-		"a stop beside a failover": {[]string{failoverOn + onBig, stop + onBig}, 5},
+	for name, more := range map[string][]string{
+		"no lease":                 nil,
+		"a stop":                   {stop + onBig},
+		"an operator's failover":   {failoverOn + onBig},
+		"a stop beside a failover": {failoverOn + onBig, stop + onBig},
 	} {
-		w := worldWith(t, models, append(c.more, clampOn+onBig, pin+`"big-1"}`)...)
+		w := worldWith(t, models, append(more, clampOn+onBig, pin+`"big-1"}`)...)
 		w.Stale = true
 		route, trial := NewRoute(models.Model("big"), Constraints{}), Trial{Request: plainRequest}
-		if !w.Serves(&route, &trial) || route.Model.Name != "small" || trial.Verdict.OutputTokens != c.limit || len(trial.Verdict.Pins) > 0 {
+		if !w.Serves(&route, &trial) || route.Model.Name != "small" || trial.Verdict.OutputTokens != 5 || len(trial.Verdict.Pins) > 0 {
 			t.Errorf("%s: %s serves under %+v", name, route.Model.Name, trial.Verdict)
 		}
 	}
@@ -59,24 +55,8 @@ func TestExplain_NamesWhatFollowsARequestToItsFallback(t *testing.T) {
 	if got := explain(failing, pin+`"big-2"}`); !slices.Equal(got, []string{"c-1", "c-2", "c-3"}) {
 		t.Errorf("after a failover: %v", got)
 	}
-	if got := explain(nil, stop+onBig); !slices.Equal(got, []string{"c-3"}) {
+	if got := explain(nil, stop+onBig); !slices.Equal(got, []string{"c-1", "c-2", "c-3"}) {
 		t.Errorf("after a stop: %v", got)
-	}
-}
-
-func TestListDropped(t *testing.T) {
-	t.Parallel()
-	s := Snapshot{Models: testModels}
-	for _, c := range numbered(t, clampOn+onBig, limitOn+`{"models":["big"],"orgs":["acme"]}`, limitOn+`{"models":["big"],"orgs":["globex"]}`,
-		filterOn+onBig, clampOn+`{"all":true}`, clampOn+`{"models":["big","small"]}`, clampOn+`{"models":["claude"]}`) {
-		s = s.With(&c)
-	}
-	got := s.ListDropped(parsed(t, "c-9", stop+`{"models":["big"],"orgs":["acme"]}`))
-	if len(got) == 0 || !reflect.DeepEqual(got[0], Dropped{"big", "small", []string{"c-1", "c-2"}}) {
-		t.Errorf("%+v", got)
-	}
-	if got := s.ListDropped(parsed(t, "c-9", stop+onBig+`,"fallback":"none"`)); got != nil {
-		t.Errorf("without a fallback: %+v", got)
 	}
 }
 

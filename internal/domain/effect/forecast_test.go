@@ -171,24 +171,13 @@ func TestSnapshot_ObstacleTo(t *testing.T) {
 	}
 }
 
-func TestListDropped_MergesTheVersionsOfAModel(t *testing.T) {
-	t.Parallel()
-	s := newSnapshot(t, testModels, clampOn+onBig, limitOn+`{"versions":["big-2"]}`, pinOldOn+`{"models":["claude"]}`, clampOn+onBig+inShadow)
-	checkEqual(t, "dropped", s.ListDropped(parsed(t, "c-9", stop+onBig)), []Dropped{
-		{"big", "small", []string{"c-1", "c-2"}},
-		{"big-med", "small", []string{"c-1"}},
-	})
-	checkEqual(t, "all stay", len(newSnapshot(t, testModels, clampOn+onAll).ListDropped(parsed(t, "c-9", stop+onBig))), 0)
-	checkEqual(t, "none is active", len(newSnapshot(t, testModels).ListDropped(parsed(t, "c-9", stop+onBig))), 0)
-}
-
 func TestKept_JoinsOnlyRefusalsThatStayWithTheModel(t *testing.T) {
 	t.Parallel()
 	policy := worldWith(t, testModels, disableOn+onBig, disableOn+onAll, block+onBig).Policy
 	request := correction.Request{Model: "small", Tools: []string{"send_email"}}
 	var v correction.Verdict
 	policy.Decide(&request, correction.Span{}, &v)
-	Kept{testModels.Model("big")}.Join(policy, &request, correction.Span{}, &v)
+	Kept{{Model: testModels.Model("big")}}.Join(policy, &request, correction.Span{}, &v)
 	checkEqual(t, "count", len(v.Refused), 2)
 	checkEqual(t, "refusals", idsOf(v.Refused, nil), []string{"c-2", "c-1"})
 }
@@ -199,7 +188,7 @@ func TestKept_ListCounted(t *testing.T) {
 	for body, want := range map[string]string{limitOn + onAll: "small big", limitOn + onBig: "big", clampOn + onAll: "small"} {
 		policy := worldWith(t, testModels, body).Policy
 		var got []string
-		for _, q := range (Kept{testModels.Model("big")}).ListCounted(policy, &correction.Request{Model: "small"}, correction.Span{}, limit) {
+		for _, q := range (Kept{{Model: testModels.Model("big")}}).ListCounted(policy, &correction.Request{Model: "small"}, correction.Span{}, limit) {
 			got = append(got, q.Model)
 		}
 		checkEqual(t, body, strings.Join(got, " "), want)

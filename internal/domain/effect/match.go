@@ -13,6 +13,8 @@ type Matcher struct {
 	direct    *correction.Policy // Without linked accounts and without callers whose values are unknown.
 	exempt    []string           // The organizations and API keys that have acknowledged a prohibited use.
 	verdict   correction.Verdict
+
+	isOfOneEntry bool // The correction does not follow origins.
 }
 
 // NewMatcher returns a matcher for a correction's scope, exceptions, share and stages. It ignores the
@@ -23,7 +25,8 @@ func NewMatcher(c *correction.Correction, lists correction.Lists) (*Matcher, err
 	if c.Kind == correction.Access {
 		block.Params = c.Params
 	}
-	if len(c.Covers) > 0 { // Only a stop can have them.
+	block.Fallback = c.Fallback
+	if c.Kind == correction.Stop { // Only a stop covers further names, and spares the model's own fallback.
 		block.Kind = correction.Stop
 		block.Params = correction.Params{Level: "L3"}
 		block.Covers = c.Covers
@@ -32,7 +35,7 @@ func NewMatcher(c *correction.Correction, lists correction.Lists) (*Matcher, err
 		stage.Cap = nil
 		block.Returned = append(block.Returned, stage)
 	}
-	m := &Matcher{exempt: c.Acknowledged}
+	m := &Matcher{exempt: c.Acknowledged, isOfOneEntry: isOfOneEntry(c)}
 	var err error
 	if m.asWritten, err = correction.CompileWith([]correction.Correction{block}, lists); err != nil {
 		return nil, err
@@ -57,6 +60,10 @@ func (m *Matcher) Applies(q *correction.Request) Extent {
 }
 
 func (m *Matcher) refuses(p *correction.Policy, q *correction.Request) bool {
+	if m.isOfOneEntry && q.Origins != nil {
+		q = new(*q)
+		q.Origins = nil
+	}
 	p.Decide(q, correction.Span{}, &m.verdict)
 	return !m.verdict.Allowed()
 }

@@ -57,6 +57,9 @@ type Model struct {
 	Account       string         // Its account at the provider; empty unless there are several. Only a Catalog's models have it.
 	OtherAccounts *OtherAccounts // It is nil unless other accounts serve the same model.
 
+	Origins    correction.Origins // Those of its whole catalog.
+	identifier *identifier
+
 	// SentVersions has the BaseVersion of each version whose upstream_model has another name. Only gateways know them.
 	SentVersions map[string]string
 }
@@ -66,6 +69,7 @@ func (m *Model) Describe(q *correction.Request) {
 	q.Model, q.Version, q.Derivative, q.BaseVersion = m.Base, m.Version, m.Derivative, m.BaseVersion
 	q.Former = m.Former
 	q.SentAs = m.SentAs
+	q.Origins = m.Origins
 	if q.Features &^= correction.FineTuneServe; m.Tuned {
 		q.Features |= correction.FineTuneServe
 	}
@@ -151,7 +155,7 @@ func (c Catalog) Model(name string) Model {
 	if m := c[name]; m != nil {
 		return *m
 	}
-	return Model{Name: name, Base: name}
+	return Model{Name: name, Base: name, Origins: c.Origins()}
 }
 
 // Requested returns the model that a request was made to. It is the reverse of Model.Describe.

@@ -96,8 +96,8 @@ func TestResolve_WithoutLease(t *testing.T) {
 	}
 }
 
-func TestResolve_DoesNotAllocate(t *testing.T) {
-	w, trial := worldWith(t, testModels, pin+`"big-1"}`, stop+`{"versions":["big-1"]}`), new(Trial)
+func TestResolve_AllocatesOnlyForAFallback(t *testing.T) {
+	w, trial := worldWith(t, testModels, pin+`"big-1"}`, stop+`{"versions":["big-9"]}`), new(Trial)
 	if n := testx.AllocsPerRun(t, 100, func() {
 		if route := NewRoute(*testModels["big"], Constraints{}); !w.Serves(&route, trial) {
 			t.Fatal("the request is refused")

@@ -90,6 +90,7 @@ func (c Catalog) OtherNames(cor *correction.Correction) (others []OtherName) {
 			var q correction.Request
 			at := m.AtVersion(cmp.Or(s.Version, m.Version))
 			at.Describe(&q)
+			q.Origins = nil // Only sources link entries here.
 			inScope := scope.Applies(&q) != None
 			if inScope && (split.modelExcept == nil || !Exempts(split.modelExcept, &q)) {
 				affected[s.ID] = append(affected[s.ID], at)

@@ -37,7 +37,7 @@ func Spell(name string) Spelling {
 	if strings.HasPrefix(name, "ft:") {
 		return Spelling{}
 	}
-	family, date := SplitDate(BareName(strings.ToLower(name)))
+	family, date := splitWholeDate(BareName(strings.ToLower(name)))
 	words := nameWord.FindAllString(spelledDot.ReplaceAllString(family, "$1.$2"), -1)
 	model := optionalEnding.ReplaceAllString(strings.Join(words, "-"), "")
 	model = strings.ReplaceAll(strings.Replace(model, "meta-llama", "llama", 1), "-v-", "-")

@@ -69,6 +69,7 @@ func (w *worker) already(p *profile, x *row) (refused, may bool) {
 		return !w.p.itself, w.p.itself
 	}
 	w.req = p.req
+	w.req.Origins = w.p.origins
 	x.fill(&w.req, w.users[:])
 	v := &w.verdict
 	inForce.Decide(&w.req, w.p.now, v)

@@ -44,6 +44,7 @@ func (b Beside) has(id string) (found bool) {
 // already.
 func (p *plan) stand(b Beside, lists correction.Lists) (err error) {
 	p.models = b.Models
+	p.origins = b.Models.Origins()
 	p.usualChannel = b.Channel
 	p.agentChannel = effect.ChannelAt(order.NewAgentHooks(b.HooksPrecheck))
 	pins := p.c.Params.Pin != ""

@@ -15,6 +15,7 @@ func TestTheRecordKeepsWhatDecisionsRead(t *testing.T) {
 		"Listed": "only probes have it", "Excepted": "only evaluations have it", "Live": "a recorded call is decided as a new one",
 		"Former": "a preview knows models by today's names", "ModelUnknown": "follows from a check without a model",
 		"SentAs":          "a preview knows a covered name by its entry and version",
+		"Origins":         "a preview takes them from today's catalog",
 		"ResourceServers": "kept with the check's tool calls, which a preview does not decide on",
 	}
 	var asked correction.Request

@@ -10,7 +10,7 @@ import (
 	"andon/order"
 )
 
-// ProviderID is a copy of the provider's ID of a response and of the model that it names, as wire.AppendResponseID
+// ProviderID is a copy of the provider's ID of a response and of the model that it names, as wire.JoinResponseID
 // joins them. One of the usual length needs no allocation.
 type ProviderID struct {
 	short [95]byte

@@ -37,6 +37,7 @@ func (w *worker) judge(p *profile, x *row) impact {
 // request returns the request of a call. It is valid until the next use.
 func (w *worker) request(p *profile, x *row) *correction.Request {
 	w.req = p.req
+	w.req.Origins = w.p.origins
 	w.req.ModelUnknown = p.hook != "" && p.req.Model == ""
 	x.fill(&w.req, w.users[:])
 	return &w.req

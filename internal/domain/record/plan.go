@@ -24,8 +24,9 @@ type plan struct {
 	itself   bool                      // whether c is in force; it is left out of inForce
 	possible *correction.Policy        // applies to every call to which full might apply; nil: full can decide all calls
 
-	beside *correction.Policy // corrections in force that affect versions; nil: none
-	models effect.Catalog     // the versions and fallbacks of the models
+	beside  *correction.Policy // corrections in force that affect versions; nil: none
+	origins correction.Origins // of those models
+	models  effect.Catalog     // the versions and fallbacks of the models
 
 	usualChannel effect.Channel // see channelOf
 	agentChannel effect.Channel // of checks from coding agents

@@ -217,6 +217,7 @@ func (k *Catalog) evaluateModels() {
 		m.Version = settled.Version
 		m.Fallback = settled.Fallback
 		m.otherAccounts = settled.OtherAccounts
+		m.origins = settled.Origins
 		m.baseVersion = settled.BaseVersion
 		m.isTuned = settled.Tuned
 		m.former = settled.Former

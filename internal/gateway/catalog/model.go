@@ -47,6 +47,7 @@ type Model struct {
 	sources       []order.ModelSource    // what it asks of which server, for each version
 	account       settings.Account       // of its upstream
 	otherAccounts *effect.OtherAccounts  // nil: no other account serves the same model
+	origins       correction.Origins     // of its catalog
 	failover      *modelFailover         // nil: it does not fail over
 
 	sentVersion  string            // the version that UpstreamModel may stand for, if that is not Version
@@ -145,6 +146,7 @@ func (m *Model) Facts() effect.Model {
 		ChatOnly:    m.IsChatOnly(),
 
 		OtherAccounts: m.otherAccounts,
+		Origins:       m.origins,
 	}
 }
 
@@ -155,6 +157,7 @@ func (m *Model) newEntry() effect.Entry {
 		Name:        m.Name,
 		Version:     m.Version,
 		Versions:    map[string]string{},
+		SentAs:      m.listSentNames(),
 		TunedFrom:   m.Base,
 		SameAs:      m.resells,
 		BaseVersion: m.baseVersion,
@@ -176,6 +179,21 @@ func (m *Model) newEntry() effect.Entry {
 		entry.Versions[listed.Version] = listed.Upstream
 	}
 	return entry
+}
+
+// listSentNames returns effect.Entry.SentAs.
+func (m *Model) listSentNames() map[string]string {
+	names := map[string]string{}
+	if m.UpstreamModel != m.Name {
+		names[""] = m.UpstreamModel
+	}
+	for _, listed := range m.Versions {
+		names[listed.Version] = listed.UpstreamModel
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return names
 }
 
 // Describe sets the model in a request.

@@ -110,6 +110,7 @@ func (m *Model) describeEntry() order.ModelNames {
 		OnStale:    m.OnStale,
 		Others:     m == m.Catalog.unknown,
 		Sources:    m.sources,
+		SentAs:     m.listSentNames(),
 		Price:      m.EffectivePrice,
 		SameAs:     m.resells,
 		Format:     m.format,

@@ -126,6 +126,7 @@ func (k *Catalog) FindForJob(f *job.Fact) *Model {
 			CountsAs:    f.Model,
 			Derivative:  f.Derivative,
 			baseVersion: f.MadeOf,
+			origins:     k.Evaluated.Origins(),
 			isTuned:     f.Features&correction.FineTuneServe != 0,
 		}
 	}

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"maps"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -10,13 +11,15 @@ import (
 // maxResponders limits the names that a catalog remembers. Further names are looked up for every response.
 const maxResponders = 1024
 
-// MaxResponseModels is how many models one name in a response can stand for.
+// MaxResponseModels is how many models one name in a response usually stands for.
 const MaxResponseModels = 2
 
 // Responder is what the name in a provider's response means. It never changes.
 type Responder struct {
 	name  string
 	model *Model // what a request for the name would get; nil if the name is no model's
+
+	identified []effect.Model // what else the name stands for, if no request could use it
 
 	// If the name is a dated snapshot, these are the name without its date, and the snapshot's version.
 	family, snapshot string
@@ -25,19 +28,20 @@ type Responder struct {
 // FindResponder returns what the name in a response means, or nil if it means no known model. It reads the name like
 // a requested one, except that the setting unknown_models does not apply. A name that it has seen before costs one
 // lookup, without a lock or an allocation.
-func (k *Catalog) FindResponder(name []byte) *Responder {
+func (k *Catalog) FindResponder(name string) *Responder {
 	known := k.responders.Load()
 	var remembered map[string]*Responder
 	if known != nil {
 		remembered = *known
 	}
-	r, isKnown := remembered[string(name)]
+	r, isKnown := remembered[name]
 	if isKnown {
 		return r
 	}
-	r = k.newResponder(string(name))
+	name = strings.Clone(name)
+	r = k.newResponder(name)
 	if len(remembered) < maxResponders {
-		larger := map[string]*Responder{string(name): r}
+		larger := map[string]*Responder{name: r}
 		maps.Copy(larger, remembered)
 		k.responders.CompareAndSwap(known, &larger) // If another request was faster, a later one adds the name.
 	}
@@ -57,11 +61,17 @@ func (k *Catalog) newResponder(name string) *Responder {
 		r.family = found.Model
 		r.snapshot = found.Version
 	}
-	if r.model == nil && r.snapshot == "" {
+	if r.model == nil {
+		r.identified = k.Evaluated.Identify(name)
+	}
+	if r.model == nil && r.snapshot == "" && r.identified == nil {
 		return nil
 	}
 	return r
 }
+
+// Equal reports whether both are for the same name. other may be nil.
+func (r *Responder) Equal(other *Responder) bool { return other != nil && r.name == other.name }
 
 // AppendModels appends the models that a response stands for, if its request went to the model sent. It appends none
 // if the name says nothing that the request did not, and two if a snapshot of that model also has an entry of its own.
@@ -76,6 +86,11 @@ func (r *Responder) AppendModels(to []effect.Model, sent *Model) []effect.Model 
 	}
 	if r.isOtherModel(sent) {
 		to = append(to, r.model.Facts())
+	}
+	for _, m := range r.identified {
+		if m.Base != sent.CountsAs || version == "" && m.Version != "" && m.Name == sent.Name {
+			to = append(to, m)
+		}
 	}
 	return to
 }

@@ -18,7 +18,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/execution/unreached"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/ruleset"
@@ -149,7 +148,6 @@ func (h *Handler) assessOrder(e order.Emergency) *Answer {
 	for _, c := range k.ResolveEmergency(e).Corrections {
 		if active != nil { // Otherwise the gateway serves nobody yet, and knows no keys.
 			a.addFallbacks(k, active.Policy, h.Gateway.Channel(), &c)
-			a.addNamesakes(k, active.Policy, &c)
 		}
 		if active != nil && h.IssuesKeys {
 			a.addUnknownCallers(active.Keys.All(), new(withoutTokenValues(c.Scope, h.ListIssuers())))
@@ -199,18 +197,6 @@ func (a *Answer) addFallbacks(k *catalog.Catalog, policy *correction.Policy, cha
 }
 
 // addNamesakes warns of the listed snapshots and fine-tunes of a stopped model that its callers can still get.
-func (a *Answer) addNamesakes(k *catalog.Catalog, policy *correction.Policy, stop *correction.Correction) {
-	for _, n := range unreached.ListNamesakes(stop, k.Evaluated) {
-		request := ruleset.SampleRequest(&stop.Scope)
-		n.Model.Describe(&request)
-		var verdict correction.Verdict
-		policy.Decide(&request, correction.At(time.Now()), &verdict)
-		if len(verdict.Refused) == 0 {
-			text := "This gateway still serves " + n.Describe() + ". Stop it too, with another emergency order."
-			a.Warnings = slicesx.AppendUnique(a.Warnings, text)
-		}
-	}
-}
 
 // withoutTokenValues returns a scope without the values that a caller can get from a token.
 func withoutTokenValues(s correction.Scope, issuers []order.Issuer) correction.Scope {

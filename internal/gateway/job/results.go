@@ -5,7 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 
-	"andon/internal/lib/slicesx"
+	"andon/internal/wire"
 )
 
 var tolerantJSON = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
@@ -28,30 +28,28 @@ func HasLines(data []byte) bool {
 	return i >= 0 && len(bytes.TrimSpace(data[i:])) > 0
 }
 
-// ListAuthors returns the models that the results of a batch name. ok is false unless there is a response, and every
-// response names its model.
-func ListAuthors(results []byte) (models []string, ok bool) {
+// NamesAllAuthors reports whether the results of a batch have a response, and every response names its model.
+func NamesAllAuthors(results []byte) bool {
+	hasResponse := false
 	for text := range bytes.Lines(results) {
 		if len(bytes.TrimSpace(text)) == 0 {
 			continue
 		}
 		var line resultLine
 		if json.Unmarshal(text, &line, tolerantJSON) != nil {
-			return nil, false
+			return false
 		}
 		body := line.findBody()
 		if body == nil && line.hasFailed() {
 			continue
 		}
-		var response struct {
-			Model string `json:"model"`
+		var names wire.ResponseNames
+		if names.ReadFirst(body); len(names.ListModels()) == 0 {
+			return false
 		}
-		if body.Kind() != '{' || json.Unmarshal(body, &response, tolerantJSON) != nil || response.Model == "" {
-			return nil, false
-		}
-		models = slicesx.AppendUnique(models, response.Model)
+		hasResponse = true
 	}
-	return models, len(models) > 0
+	return hasResponse
 }
 
 func (l *resultLine) findBody() jsontext.Value {

@@ -19,24 +19,25 @@ func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span) {
 		hasEmergency = isEmergency(r.Correction.ID)
 		return !hasEmergency
 	})
-	endpoints := w.Gateway.Catalog().Endpoints
+	k := w.Gateway.Catalog()
+	endpoints, origins := k.Endpoints, k.Evaluated.Origins()
 	w.Jobs.Decide(active.Revision, func(j *job.Job) (job.Ruling, bool) {
 		isBehind := j.Gateway != w.Name && active.Revision < j.Revision // It may not have heard of a lift.
 		if !j.IsCopy() && !isBehind {
-			return judge(active, j, now), true
+			return judge(active, origins, j, now), true
 		}
 		if !hasEmergency || endpoints[j.Upstream] == nil || !j.Own || j.Cancel == "" {
 			return job.Ruling{}, false
 		}
-		ruling := judge(active, j, now)
+		ruling := judge(active, origins, j, now)
 		return ruling, ruling.Obstacle == "" && slices.ContainsFunc(ruling.Forbidding, isEmergency)
 	})
 }
 
 // CountForbidden returns how many of a gateway's running jobs a previewed ruleset would cancel, and how many more it
 // may refuse without canceling them. It leaves out copies, so that each job is counted once.
-func CountForbidden(jobs *job.Store, previewed *ruleset.Ruleset, now correction.Span) (canceled, uncanceled int64) {
-	for stop, count := range jobs.CountStops(func(j *job.Job) job.Ruling { return judge(previewed, j, now) }) {
+func CountForbidden(jobs *job.Store, previewed *ruleset.Ruleset, origins correction.Origins, now correction.Span) (canceled, uncanceled int64) {
+	for stop, count := range jobs.CountStops(func(j *job.Job) job.Ruling { return judge(previewed, origins, j, now) }) {
 		switch stop {
 		case "":
 		case order.StopPending:
@@ -49,13 +50,13 @@ func CountForbidden(jobs *job.Store, previewed *ruleset.Ruleset, now correction.
 }
 
 // judge decides a job's requests like running ones. A cancellation cannot be undone, so it needs certainty.
-func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span) job.Ruling {
-	forbidding, refusesAll := listForbidding(active, j, now)
+func judge(active *ruleset.Ruleset, origins correction.Origins, j *job.Job, now correction.Span) job.Ruling {
+	forbidding, refusesAll := listForbidding(active, origins, j, now)
 	ruling := job.Ruling{Forbidding: forbidding, Exempting: j.Exempting}
 	nameless, hadNames := j.WithoutNames()
 	isCertain := func(id string) bool { return !slices.Contains(ruling.Exempting, id) }
 	if hadNames {
-		byPseudonym, _ := listForbidding(active, nameless, now)
+		byPseudonym, _ := listForbidding(active, origins, nameless, now)
 		ruling.Exempting = slices.DeleteFunc(byPseudonym, func(id string) bool { return slices.Contains(forbidding, id) })
 	}
 	switch {
@@ -69,7 +70,7 @@ func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span) job.Ruling 
 }
 
 // listForbidding returns the corrections that refuse some of a job's requests, and whether all of those are refused.
-func listForbidding(active *ruleset.Ruleset, j *job.Job, now correction.Span) (ids []string, refusesAll bool) {
+func listForbidding(active *ruleset.Ruleset, origins correction.Origins, j *job.Job, now correction.Span) (ids []string, refusesAll bool) {
 	var request correction.Request
 	var verdict correction.Verdict
 	refusesAll = true
@@ -83,6 +84,7 @@ func listForbidding(active *ruleset.Ruleset, j *job.Job, now correction.Span) (i
 			request.Features = 0 // A running job is not canceled for features that it only may use.
 		}
 		request.Live = true
+		request.Origins = origins
 		policy.Decide(&request, now, &verdict)
 		refusesAll = refusesAll && !verdict.Allowed()
 		for _, rule := range verdict.Refused {

@@ -95,7 +95,7 @@ func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview
 		masked = alone // Enforcement does the same.
 	}
 	previewed := ruleset.ForPreview(alone, masked)
-	out.CanceledJobs, out.UncanceledJobs = jobwatch.CountForbidden(p.Jobs, previewed, now)
+	out.CanceledJobs, out.UncanceledJobs = jobwatch.CountForbidden(p.Jobs, previewed, p.Gateway.Catalog().Evaluated.Origins(), now)
 	p.Gateway.VisitForbidden(previewed, now, func(q *correction.Request) {
 		p.countRunning(q, out)
 		if ask.AllOrgs {

@@ -59,10 +59,29 @@ func (p ServerPrefix) Matches(name string) bool {
 		server, tool, ok := strings.Cut(rest, "__")
 		return ok && p.isServer(server) && strings.HasPrefix(tool, p.Tool)
 	}
-	if rest, ok := strings.CutPrefix(name, "mcp_"); ok && p.startsName(rest, '_') {
+	if rest, ok := strings.CutPrefix(name, "mcp_"); ok && (p.startsName(rest, '_') || p.mayStartShortened(name)) {
 		return true
 	}
 	return p.startsName(name, '-')
+}
+
+// Gemini CLI cuts a longer name down to its first and last 30 characters, with three dots between them.
+const (
+	shortenedLength = 63
+	shortenedStart  = 30
+)
+
+// mayStartShortened reports whether a name that begins with "mcp_" was shortened, and may have been one of the tools.
+func (p ServerPrefix) mayStartShortened(name string) bool {
+	if len(name) != shortenedLength || !strings.HasPrefix(name[shortenedStart:], "...") {
+		return false
+	}
+	start := name[len("mcp_"):shortenedStart]
+	if len(start) <= len(p.Server) {
+		return isSameServer(start, p.Server[:len(start)], false)
+	}
+	whole := ServerPrefix{Server: p.Server}
+	return whole.startsName(start, '_') && strings.HasPrefix(p.Tool, start[len(p.Server)+1:])
 }
 
 // MatchesJoined is Matches for the spelling SERVER_TOOL. An unrelated function can have such a name, so the result

@@ -1,12 +1,14 @@
 package hook
 
 import (
+	"bytes"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strings"
 
+	"andon/internal/lib/agenttool"
 	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire/toolcall"
 )
@@ -46,6 +48,7 @@ type agentCheck struct {
 	ToolInput jsontext.Value `json:"tool_input"`
 	CallID    jsontext.Value `json:"tool_use_id"`
 	Folder    jsontext.Value `json:"cwd"`
+	MCP       jsontext.Value `json:"mcp_context"`
 
 	Transcript  jsontext.Value `json:"transcript_path"`
 	ParentAgent jsontext.Value `json:"parent_agent_id"`
@@ -155,9 +158,26 @@ func (sent *agentCheck) readToolCall(check *Check) error {
 	case len(sent.ToolInput) == 0:
 		return errors.New("tool_input is missing")
 	}
+	if full := sent.nameByServer(); full != "" {
+		name = full
+		check.IsMCP = true
+	}
 	id, _ := readName("tool_use_id", sent.CallID) // No decision depends on the ID, so a bad one is ignored.
 	check.Calls = []toolcall.Call{{ID: id, Name: name, Arguments: sent.ToolInput, Folders: sent.readFolders()}}
 	return nil
+}
+
+// nameByServer returns the tool's whole name if Gemini CLI has shortened it and says which MCP server has it, or else "".
+func (sent *agentCheck) nameByServer() string {
+	var context struct {
+		Server string `json:"server_name"`
+		Tool   string `json:"tool_name"`
+	}
+	isShortened := bytes.Contains(sent.ToolName, []byte("..."))
+	if !isShortened || json.Unmarshal(sent.MCP, &context, allowSurrogates) != nil || context.Server == "" || len(context.Server+context.Tool) > MaxName {
+		return ""
+	}
+	return agenttool.NameMCPTool(string(GeminiCLI), context.Server, context.Tool)
 }
 
 // readName returns the string in a field, or "" if the field is missing or null.

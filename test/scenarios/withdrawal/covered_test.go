@@ -156,7 +156,7 @@ func TestPin_TakesCallersOffACoveredName(t *testing.T) {
 				h.expectSent("globex", "gpt-x", "", false)
 				h.expectSent("acme", badSnapshot, "", false)
 				h.expectVerified("c-1", "c-2")
-				h.run("lift c-2")
+				h.run("lift c-2 --yes")
 				h.expectSent("acme", "gpt-x", "", false)
 			})
 		})
@@ -191,6 +191,7 @@ func TestPin_PreviewTakesNoWeakerStopAsAReplacement(t *testing.T) {
 		h.useModel("acme", "gpt-x", badSnapshot, 20)
 		h.run(stopSnapshot + " --fallback none")
 		h.run("pin gpt-x " + goodSnapshot)
+		h.moveAlias("gpt-x", goodSnapshot)
 		for _, weaker := range []string{"org=globex", "--except org=globex", "--for 1h", "--level L2", "--shadow"} {
 			h.run(stopSnapshot + " --fallback none " + weaker)
 			h.expectOutput(h.run("lift c-2 --preview"), "next: andon "+stopSnapshot)
@@ -207,6 +208,7 @@ func TestPin_PreviewKeepsTheFallbackOfTheFirstStop(t *testing.T) {
 		h.run(stopWithFallback)
 		h.run("pin gpt-x " + goodSnapshot)
 		h.run(stopSnapshot + " --fallback none")
+		h.moveAlias("gpt-x", goodSnapshot)
 		h.expectOutput(h.run("lift c-2 --preview"), "or sends them to a fallback model", "next: andon "+stopWithFallback)
 
 		h.run("lift c-3")

@@ -16,7 +16,7 @@ import (
 
 // draftExpiries ends the corrections that have expired, and postpones or resumes the expiries that depend on criteria.
 func (c *Service) draftExpiries(s *state.State, early time.Time) []core.Draft {
-	drafts := c.expired(s, early)
+	drafts := append(c.draftPreparedStops(s, early), c.expired(s, early)...)
 	seen := map[string]bool{}
 	for _, id := range s.Open[state.OpenCriteria].IDs() {
 		lead := s.Correction(id)

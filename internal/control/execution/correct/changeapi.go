@@ -2,6 +2,7 @@ package correct
 
 import (
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -37,6 +38,11 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 	release, err := c.holds.ChooseForRelease(cl.Op, ids, &x)
 	if err != nil {
 		return api.Correction{}, err
+	}
+	if !slices.Contains(x.Accept, api.WarningAliasNotMoved) {
+		if err := api.RequireConsent(c.checkAliases(ctx, ids), nil); err != nil {
+			return api.Correction{}, err
+		}
 	}
 	c.fleet.Probes().Before(ctx, x.Also...)
 	lift := LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release, OverrideCriteria: x.OverrideCriteria}
@@ -89,6 +95,7 @@ func (c *Service) exceptFromCorrection(cl *core.Call, x api.NewExcept) (api.Corr
 	}
 	v.Warnings = append(v.Warnings, c.unmetWarnings(cl.Op, id)...)
 	v.Warnings = c.exceptedWarnings(id, &x, v.Warnings)
+	v.Warnings = append(v.Warnings, c.WarnOfKeptStops([]string{id})...)
 	c.fleet.ConcealWarnings(cl.Op, &v)
 	return v, nil
 }

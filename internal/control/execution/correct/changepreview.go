@@ -302,6 +302,10 @@ func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePr
 	if ask.Do == "lift" {
 		lifted := append([]string{v.ID}, ask.Also...)
 		n.Warnings = append(c.WarnOfLiftedVersions(cl.Op, lifted), c.preview.WarnOfEarlyReturn(cl.Op, lifted)...)
+		if unmoved := c.checkAliases(cl.R.Context(), lifted); len(unmoved) > 0 { // No advice may lead past the pin.
+			isAdvice := func(w api.Warning) bool { return w.Code == api.WarningNameCovered }
+			n.Warnings = append(unmoved, slices.DeleteFunc(n.Warnings, isAdvice)...)
+		}
 	}
 	if ask.Do == "level" {
 		n.Warnings = core.Read(c.Core, func(s *state.State) []api.Warning { return c.listLevelWarnings(s, v.ID, ask.Level) })

@@ -156,6 +156,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	if err == nil && !how.fingerprinted {
 		err = c.checkFingerprint(next.Params.Filter)
 	}
+	if err == nil {
+		err = refuseFailedPin(s, &next)
+	}
 	if err == nil && !how.unhad { // Playbooks, decisions and legal orders do not pass through Create.
 		err = c.preview.CheckVersion(&next)
 	}

@@ -17,12 +17,17 @@ func (c *Service) WarnOfLiftedVersions(op *state.Operator, lifted []string) (war
 		return nil
 	}
 	c.View(func(s *state.State) {
+		kept := c.listKeptStops(s, lifted)
+		for _, stop := range kept {
+			warnings = append(warnings, describeKeptStop(&stop))
+		}
 		for _, v := range c.fleet.ListExposed(s, op, lifted) {
+			keepsModel := func(stop correction.Correction) bool { return slices.Contains(stop.Scope.Models, v.Model) }
 			restrictsModel := func(id string) bool {
 				r := s.Correction(id)
 				return r != nil && (slices.Contains(r.Scope.Models, v.Model) || len(r.Scope.Models) == 0 && r.Kind == correction.Stop)
 			}
-			if v.Route == api.ExposedByException || !slices.ContainsFunc(lifted, restrictsModel) {
+			if v.Route == api.ExposedByException || slices.ContainsFunc(kept, keepsModel) || !slices.ContainsFunc(lifted, restrictsModel) {
 				continue
 			}
 			detail := "After this lift: " + v.Says

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -22,6 +23,7 @@ import (
 	"andon/internal/control/state/past"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
 
@@ -356,15 +358,20 @@ func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restore
 	if err != nil {
 		return api.Restored{}, err
 	}
+	ended := slicesx.Map(slices.Concat(v.Lift, v.Change), func(line api.RestoreLine) string { return line.ID })
 	c.View(func(s *state.State) {
 		v.Revision = s.Revision
 		v.Done = true
-		if got := InForceDigest(InForce(s, c.EarliestNow())); got != v.Digest {
+		inForce := InForce(s, c.EarliestNow())
+		maps.DeleteFunc(inForce, func(id string, _ correction.Correction) bool {
+			return slices.Contains(ended, s.Correction(id).KeptFrom)
+		})
+		if got := InForceDigest(inForce); got != v.Digest {
 			c.Alarm("after a revert, the active corrections do not match the earlier state that was requested", "digest", got, "then", v.Digest)
 			v.Done = false
 		}
 	})
-	v.Warnings = unmet
+	v.Warnings = append(unmet, c.WarnOfKeptStops(ended)...)
 	for _, line := range slices.Concat(v.Reinstate, v.Change) {
 		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
 	}

@@ -5,6 +5,7 @@ package correct
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"andon/api"
 	"andon/correction"
@@ -41,6 +42,11 @@ type Service struct {
 	// called without locks.
 	FindSharedUsers    func(ctx context.Context, field string, users []string) []api.Warning
 	FindSharedSessions func(cor correction.Correction) []api.Warning
+
+	// FindServedModel sends a small request to a provider, and returns the model that answers. It is called without locks.
+	FindServedModel func(ctx context.Context, check fleet.ModelCheck) (name, failure string, err error)
+
+	preparedAt atomic.Uint64 // the size of the ledger at which no expiry lacked its remaining stops
 
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate

@@ -136,6 +136,9 @@ func (c *Service) listReplacedPins(s *state.State, op *state.Operator, next *cor
 	if next.Params.Pin == "" || next.Mode == correction.Shadow || next.StartsAt.After(now) {
 		return nil
 	}
+	if !next.ExpiresAt.IsZero() { // It outranks the earlier pins until it expires, and then they apply again.
+		return nil
+	}
 	for _, r := range s.Unended {
 		if r.Params.Pin == "" || !r.Status(c.EarliestNow()).EnforcedOrSuspended() || !fleet.SamePlace(&r.Correction, next) {
 			continue

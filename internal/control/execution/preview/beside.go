@@ -37,7 +37,6 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		c.refusedStill(cor, id),
 		c.refusedAtFallback(instead),
 		c.warnOfRefusers(&own, func(cause effect.Cause) bool { return cause.AtFallback }),
-		c.warnOfDroppedRestrictions(&own),
 		c.warnOfMissingChecks(&own),
 		c.warnOfFailingFallback(&own),
 		c.warnOfOtherSellers(instead),

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -39,26 +38,6 @@ func failoverWarnings(models effect.Catalog, failovers map[string]*api.Failover,
 // maxDescribed is how many dropped restrictions a warning describes. It gives only the IDs of the others.
 const maxDescribed = 10
 
-// warnOfDroppedRestrictions names the restrictions of a model that do not follow its requests to the fallback that a
-// correction gives them. The caller must not hold mu.
-func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []api.Warning) {
-	if !c.hasInstead(cor) || cor.IsFailover() { // A failover keeps the restrictions.
-		return nil
-	}
-	allDropped := c.readSnapshot(c.registry.Catalog()).ListDropped(cor)
-	c.View(func(s *state.State) {
-		for _, dropped := range allDropped {
-			names := slices.Clone(dropped.IDs)
-			for i, id := range names[:min(len(names), maxDescribed)] {
-				names[i] = id + " (" + s.Describe(&s.Correction(id).Correction) + ")"
-			}
-			out = append(out, warn("restriction_dropped", "fallback", "Callers of %s get the fallback model %s, to which these corrections do not apply: %s. To keep them, apply them to %[2]s too, or use no fallback.",
-				dropped.Model, dropped.Fallback, strings.Join(names, ", ")))
-		}
-	})
-	return out[:min(len(out), maxInstead)]
-}
-
 // completeFailover gives a failover its model's own fallback by default. It returns an error if the failover would only
 // refuse requests. The caller must not hold mu.
 func (c *Service) completeFailover(cor *correction.Correction) error {
@@ -68,7 +47,8 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 	if len(cor.Scope.Models) == 0 {
 		return api.BadField("scope.models", "A failover needs the model whose provider is failing. Name that model.")
 	}
-	models := c.registry.Catalog()
+	names, _ := c.registry.NamesForCommands()
+	models := names.Catalog
 	if cor.Fallback == "" {
 		own, exists := models.FirstFallback(cor.Scope.Models[0], cor)
 		if !exists {

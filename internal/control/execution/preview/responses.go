@@ -133,7 +133,7 @@ func warnOfDetours(names *registry.ModelNames, sightings change.Sightings, stop 
 	if covered := slicesx.Map(stop.ListCoveredModels(), api.Short); len(covered) > 0 {
 		warnings = append(warnings, warn(api.WarningNameCovered, "covers",
 			"The stop also refuses requests for %s, because the last %d responses all came from the stopped model. "+
-				"To serve these callers again, pin another version or lift the stop.",
+				"To serve these callers again, pin another version. To leave a name out, stop with --except model=NAME.",
 			words.AndFew(covered, shownLinked), usage.LatestResponses))
 	}
 	var requested, responded []string

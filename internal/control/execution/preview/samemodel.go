@@ -13,7 +13,11 @@ import (
 // otherNameWarnings names the entries that serve the same model as one in a correction's scope, and that the
 // correction does not affect. A stop has such entries only if it is a failover, or if an expression selects its models.
 func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
+	covered := models.ListCoveredByOrigin(cor)
 	for _, o := range models.OtherNames(models.WidenStop(cor)) {
+		if slices.ContainsFunc(covered, func(m *effect.Model) bool { return m.Name == o.Model.Name }) {
+			continue
+		}
 		if o.InScope || cor.Params.Pin != "" && o.Of.Version == cor.Params.Pin || len(out) == maxInstead {
 			continue
 		}

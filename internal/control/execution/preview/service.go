@@ -23,7 +23,6 @@ type Service struct {
 	usage    *usage.Service
 	store    *requeststore.Service
 	pace     storePace
-	bypasses bypassCache
 	scripts  scriptFindings
 }
 

@@ -25,10 +25,6 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 	for _, w := range c.preview.ListSetupWarnings(&r.Correction, enforcing) {
 		found.Add(api.DoubtGatewaySetup, w.Detail, nil)
 	}
-	for _, b := range c.preview.ListBypasses(s, &r.Correction) {
-		found.Add(api.DoubtFallbackBypass, "Correction "+b.By+" sends requests for "+b.Model+" to the fallback model "+b.Fallback+
-			", which this correction does not restrict. To keep the restriction, apply it to "+b.Fallback+" too.", nil)
-	}
 	if starred := r.Params.ListStarredTools(); len(starred) > 0 {
 		found.Add(api.DoubtNeverMatched, "The entry "+api.Short(starred[0])+" matches no tool, because it comes from a release that did not support prefixes. "+
 			"Apply the correction again with the star at the end of the name, and then lift this one.", nil)

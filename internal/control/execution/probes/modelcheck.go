@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -69,6 +70,16 @@ func (c *Service) CheckModel(ctx context.Context, check ModelCheck) (ModelReply,
 	reply, err := run.checkRoutes(ctx)
 	reply.Tokens = run.tokens
 	return reply, err
+}
+
+// FindServedModel is CheckModel for a caller that needs only the name in the response. failure says what the request
+// got if it was not served.
+func (c *Service) FindServedModel(ctx context.Context, check ModelCheck) (name, failure string, err error) {
+	reply, err := c.CheckModel(ctx, check)
+	if err == nil && reply.Result != plain.Served {
+		return "", cmp.Or(reply.Failure, "no usable response"), nil
+	}
+	return reply.Model, "", err
 }
 
 // findChecker returns the gateway and the plan for a check. The caller holds no lock.

@@ -99,7 +99,7 @@ func (c *Service) worldNow() *probe.World {
 	var revision uint64
 	var newest []correction.Correction
 	c.View(func(s *state.State) {
-		w = probe.World{Now: c.Cfg.Now(), Models: models, InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
+		w = probe.World{Now: c.Cfg.Now(), Models: models, Origins: models.Origins(), InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
 		if p := s.Plan.Current; p != nil {
 			for _, e := range p.Examples {
 				w.Examples[e.Name] = e.Text

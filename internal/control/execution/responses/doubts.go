@@ -1,6 +1,7 @@
 package responses
 
 import (
+	"cmp"
 	"slices"
 
 	"andon/api"
@@ -8,6 +9,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -43,6 +46,34 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 			c.addDoubt(s, found, r, api.DoubtEndpointGap, text, way)
 		}
 	}
+	for _, way := range c.listUnreadDetoursLocked(r) {
+		if isOpen(way) && !slices.Contains(c.listUnconfiguredLocked(r), way) {
+			text := "Andon cannot tell whether requests for " + c.describeRoute(way) + " get the stopped model, because it has answered them before, " +
+				"and some of their responses in the last hour have no recorded model name. To be certain, stop " + c.describeRoute(way) + "."
+			c.addDoubt(s, found, r, api.DoubtEndpointGap, text, way)
+		}
+	}
+}
+
+// repeatsRequest reports whether a response has only named its model as the provider was asked for it.
+func (c *Service) repeatsRequest(a answer) bool {
+	isSent := func(report *order.ModelNames) bool { return a.name == cmp.Or(report.SentAs[""], report.Name) }
+	return a.version == "" && slices.ContainsFunc(c.registry.ModelNamesLocked().ListReports(a.model), isSent)
+}
+
+// listUnreadDetoursLocked returns the other models that the stopped one has answered, and that have responses without a name.
+func (c *Service) listUnreadDetoursLocked(stop *state.Record) (ways []route) {
+	rule := c.findRuleLocked(stop)
+	now := c.Cfg.Now()
+	isStopped := func(m effect.Model) bool { return rule.CoversModel(now, m) }
+	for _, a := range c.listRecentAnswersLocked() {
+		_, hasUnnamed := c.answered[answer{route: a.route}]
+		if hasUnnamed && slices.ContainsFunc(c.listResponders(a), isStopped) && !isStopped(c.findModel(a.route)) {
+			ways = slicesx.AppendUnique(ways, a.route)
+		}
+	}
+	slices.SortFunc(ways, func(a, b route) int { return cmp.Or(cmp.Compare(a.model, b.model), cmp.Compare(a.version, b.version)) })
+	return ways
 }
 
 // addDoubt adds a doubt with the command that stops a route.
@@ -88,7 +119,7 @@ func (c *Service) explainUnnamedLocked(way route, enforcing []*registry.Point) s
 		}
 	}
 	if _, isUnnamed := c.answered[answer{route: way}]; isUnnamed {
-		return "some of their responses in the last hour have no recorded model name"
+		return "some of their responses in the last hour name no version"
 	}
 	return ""
 }

@@ -109,6 +109,9 @@ func (j *job) addTotalsLocked(s *state.State, totals []total) {
 	catalog := j.registry.ModelNamesLocked().Catalog
 	for _, t := range totals {
 		responders := j.listResponders(t.answer)
+		if len(responders) == 0 && j.repeatsRequest(t.answer) {
+			t.name = "" // It says nothing about the version.
+		}
 		if catalog[t.model] == nil || t.name != "" && len(responders) == 0 {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -117,6 +118,12 @@ func (c *Service) getChange(cl *core.Call) (api.ChangeDetail, error) {
 		}
 		if pin := s.FindPinOfAll(cl.Op, t.Models[0], c.EarliestNow()); pin != nil && s.ServesFix(pin) {
 			v.CannotRollBack = "Pin " + pin.ID + " already gives callers the tested version " + pin.Params.Pin + ", and a rollback would replace it."
+		}
+		stopsEarlier := func(r *state.Record) bool {
+			return effect.WithdrawsModels(&r.Correction) && r.StopsModel(t.Models[0]) && slices.Contains(r.Scope.Versions, v.From) && !s.HiddenFrom(cl.Op, r.ID)
+		}
+		if v.From != "" && (slices.ContainsFunc(c.Unended(s), stopsEarlier) || s.FindFault(t.Models[0], v.From, nil) != nil) {
+			v.CannotRollBack = "The earlier version " + v.From + " is stopped or is not cleared for use."
 		}
 	})
 	if !t.IsTraceable() {

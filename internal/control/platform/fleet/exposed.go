@@ -67,8 +67,8 @@ func (c *Service) takeSnapshotWithout(s *state.State, ending []string) *effect.S
 	return snapshot
 }
 
-// listExposures returns each fault of each version that callers can get once some corrections have ended.
-func (c *Service) listExposures(s *state.State, ending []string) []Exposure {
+// ListExposures returns each fault of each version that callers can get once some corrections have ended.
+func (c *Service) ListExposures(s *state.State, ending []string) []Exposure {
 	var candidates []Exposure
 	for _, result := range s.ListVersionResults("") {
 		for _, name := range slicesx.AppendUnique([]string{result.Version}, result.ServedAs...) {

@@ -15,7 +15,7 @@ import (
 // ListExposed returns the faulty versions that callers can get once some corrections have ended, as far as an operator
 // may know. If op is nil, no marking applies. The caller holds the core's lock.
 func (c *Service) ListExposed(s *state.State, op *state.Operator, ending []string) []api.ExposedVersion {
-	return viewExposures(s, op, c.listExposures(s, ending))
+	return viewExposures(s, op, c.ListExposures(s, ending))
 }
 
 // ListStillRequested is like ListExposed for the faulty versions with which providers now respond. It includes those that
@@ -30,7 +30,7 @@ func (c *Service) ListExposedIn(s *state.State, op *state.Operator, incidentID s
 	for _, eval := range s.Evaluations.All() {
 		if s.Book().Root(eval.Incident) == root {
 			isOwn := func(e Exposure) bool { return s.Book().Root(e.Fault.Incident) == root }
-			return viewExposures(s, op, slicesx.Filter(c.listExposures(s, nil), isOwn))
+			return viewExposures(s, op, slicesx.Filter(c.ListExposures(s, nil), isOwn))
 		}
 	}
 	return nil

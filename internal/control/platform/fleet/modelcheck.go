@@ -56,7 +56,7 @@ func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error)
 			continue
 		}
 		if c.isStoppedForCheck(s, model, check) {
-			return Checker{}, errors.New("a stop covers " + check.Model)
+			return Checker{}, errors.New("a stop covers " + cmp.Or(check.Version, check.Model))
 		}
 		if why := explainNoCheck(p, model, check); why != "" {
 			obstacle = errors.New("gateway " + p.Gateway + " " + why)

@@ -133,9 +133,6 @@ func (l *reachList) addStop(r *state.Record) {
 	for _, d := range unreached.ListDerivatives(&r.Correction, p) {
 		l.add(l.describeName(r, api.ReachDerivative, d.Name, d.Of))
 	}
-	for _, n := range unreached.ListNamesakes(&r.Correction, names.Catalog) {
-		l.add(l.describeName(r, api.ReachDerivative, n.Model.Name, n.Origin.Name))
-	}
 	for _, model := range r.Scope.Models {
 		if fallback, ok := names.Catalog.FirstFallback(model, &r.Correction); ok {
 			l.add(l.describeName(r, api.ReachFallback, fallback.Name, model))

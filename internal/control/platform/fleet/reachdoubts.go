@@ -100,17 +100,9 @@ func (c *Service) addReachDoubts(s *state.State, found *Findings, r *state.Recor
 	if !c.IsActiveStop(r, unreached.DoubtLevel) || r.KeptBy != "" { // Partners were asked with the original stop.
 		return
 	}
-	planned := c.listServedDerivatives(s, r)
-	for _, d := range planned {
+	for _, d := range c.listServedDerivatives(s, r) {
 		text := "Gateways still serve " + d.Name + ", which your plan lists as a derivative of " + d.Of + ". Stop it too, or set its base in the gateway configuration."
 		found.Add(api.DoubtDerivativeServed, text, suggestStop(s, r, d.Name))
-	}
-	for _, n := range unreached.ListNamesakes(&r.Correction, c.registry.ModelNamesLocked().Catalog) {
-		isPlanned := slices.ContainsFunc(planned, func(d unreached.Derivative) bool { return d.Name == n.Model.Name })
-		if !isPlanned && c.findCoveringStop(s, r, n.Model) == nil {
-			stop, caveat := SuggestStopLike(s, r, n.Model.Name, "")
-			found.Add(api.DoubtDerivativeServed, words.Join(" ", "Gateways still serve "+n.Describe()+". Stop it too.", caveat), stop)
-		}
 	}
 	for _, host := range unreached.ListHosts(&r.Correction, core.Planned(s)) {
 		row, isAwaited := describePartner(s, r, host)

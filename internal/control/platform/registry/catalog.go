@@ -72,6 +72,9 @@ func addReported(e *effect.Entry, m *order.ModelNames, channels []effect.Channel
 	e.IgnoresSchemas = e.IgnoresSchemas || m.IgnoresSchemas
 	e.BaseVersion = cmp.Or(e.BaseVersion, m.BaseVersion)
 	e.Former = cmp.Or(e.Former, m.Former)
+	if e.SentAs == nil {
+		e.SentAs = m.SentAs
+	}
 	e.Channels = slicesx.AppendUnique(e.Channels, channels...)
 	for _, version := range m.OwnUpstream {
 		e.Versions[version] = version // Gateways do not report the upstream's name, and any other than the model's will do.

@@ -71,10 +71,20 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 	if n := c.names.Load(); n != nil {
 		return n
 	}
+	n := c.buildNames(c.Points, c.ordered)
+	c.names.Store(n)
+	if len(n.reported) > 0 {
+		c.lastNames.Store(n)
+	}
+	return n
+}
+
+// buildNames returns the names of the configured models, and of those that some gateways report. The caller holds mu.
+func (c *Service) buildNames(points map[string]*Point, ordered []*Point) *ModelNames {
 	n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
 		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}, reported: map[string][]*order.ModelNames{}, accounts: map[string]account{}}
-	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
-		p := c.Points[name]
+	for _, name := range slices.Sorted(maps.Keys(points)) {
+		p := points[name]
 		for _, m := range p.Models {
 			if _, known := n.Models[m]; !known {
 				n.Models[m] = api.Model{Name: m}
@@ -107,16 +117,15 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 	}
 	n.addSoldModels()
 	n.addFormerNames()
-	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
+	onStale, prices := staleSettings(points), agreedPrices(points)
 	for name, m := range n.Models {
 		m.OnStale, m.Price = onStale[name], prices[name]
 		m.DeprecationDate = findEarliestDeprecation(n.reported[name])
 		n.Models[name] = m
 	}
-	n.Catalog = effect.NewCatalog(n.listEntries(c.ordered))
+	n.Catalog = effect.NewCatalog(n.listEntries(ordered))
 	n.linkSameModels()
 	n.indexSellers()
-	c.names.Store(n)
 	return n
 }
 
@@ -156,7 +165,7 @@ func staleSettings(points map[string]*Point) map[string]string {
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && a.CallersKey == b.CallersKey && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
-			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
+			slices.Equal(a.Sources, b.Sources) && maps.Equal(a.SentAs, b.SentAs) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
 			maps.EqualFunc(a.VersionPrices, b.VersionPrices, samePrice) && a.DeprecationDate == b.DeprecationDate &&
 			a.Upstream == b.Upstream && a.OnAzure == b.OnAzure && a.ChatOnly == b.ChatOnly && a.IgnoresSchemas == b.IgnoresSchemas &&
 			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream && reflect.DeepEqual(a.Former, b.Former) &&

@@ -63,6 +63,13 @@ func (n *ModelNames) ListResponders(sent effect.Model, sentAs, name string) (all
 	if isOtherModel {
 		all = append(all, other)
 	}
+	if _, isKnown, _ := n.Find(name); !isKnown {
+		for _, m := range n.Catalog.Identify(name) {
+			if m.Base != sent.Base || !isSnapshot && m.Version != "" && m.Name == sent.Name {
+				all = append(all, m)
+			}
+		}
+	}
 	return all
 }
 

@@ -158,3 +158,30 @@ func (n *ModelNames) namesOnlyEntries(scope correction.Scope, find func(name str
 
 // ListReports returns what each gateway says about an entry. The result must not be changed.
 func (n *ModelNames) ListReports(entry string) []*order.ModelNames { return n.reported[entry] }
+
+// keepOrigins puts a provider's name back into a scope, if it was replaced by one of several entries that serve it.
+func (n *ModelNames) keepOrigins(cor *correction.Correction, typed []string, find func(string) []correction.ModelName) {
+	if cor.Params.Pin != "" || cor.IsFailover() {
+		return
+	}
+	for _, name := range typed {
+		means := find(name)
+		if len(means) == 1 && means[0].Version == "" && n.Catalog.IsOrigin(name, means[0].Model) {
+			cor.Scope.Models = slicesx.AppendUnique(slices.Clip(cor.Scope.Models), name)
+		}
+	}
+}
+
+// listCoveredByOrigin names the entries that a correction covers now, although its scope does not list them.
+func (n *ModelNames) listCoveredByOrigin(cor *correction.Correction) (covered []api.NamedModel) {
+	for _, m := range n.Catalog.ListCoveredByOrigin(cor) {
+		origins := m.Origins.Find(m.Base, m.Derivative).Current
+		if len(origins) == 0 {
+			continue
+		}
+		inScope := slices.IndexFunc(origins, func(o correction.Origin) bool { return slices.Contains(cor.Scope.Models, o.Model) })
+		origin := origins[max(inScope, 0)]
+		covered = append(covered, api.NamedModel{Name: m.Name, Model: origin.Model, Version: origin.Version, Linked: true})
+	}
+	return covered
+}

@@ -15,10 +15,10 @@ import (
 
 // NameModels replaces the model names in a correction by those that gateways decide by, and
 // returns what it replaced. Unknown names are an error, or a stop with a typing error would
-// be accepted and stop nothing. While no model is known, any name is accepted.
+// be accepted and stop nothing. While no gateway is running, any name is accepted.
 // It also limits a failover to the entries that it names.
 func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel, err error) {
-	names := c.ModelNames()
+	names, isLast := c.NamesForCommands()
 	if len(names.Models) == 0 {
 		return nil, nil
 	}
@@ -31,7 +31,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 			}
 			return nil
 		}
-		if !ok && field != "fallback" && c.isAbsentModel(name) {
+		if !ok && isLast || !ok && field != "fallback" && (c.isAbsentModel(name) || names.Catalog.IsOrigin(name, "") && !cor.IsFailover() && cor.Params.Pin == "") {
 			m = correction.ModelName{Model: name}
 		} else if !ok && field == "fallback" && cor.IsFailover() {
 			return names.reportUnknown(field, name, cor.Scope.Models, also)
@@ -75,7 +75,9 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	if cor.IsFailover() {
 		cor.Scope.OnlyNamed = names.namesOnlyEntries(cor.Scope, find)
 	}
+	typed := cor.Scope.Models
 	names.sellers.NameModels(cor, find, names.aliases)
+	names.keepOrigins(cor, typed, find)
 	took = append(took, names.nameVersions(cor)...)
 	if m, err := c.namePin(names, cor); err != nil {
 		return nil, err
@@ -86,6 +88,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 		return nil, err
 	}
 	took = append(took, names.widenStop(cor)...)
+	took = append(took, names.listCoveredByOrigin(cor)...)
 	if slices.Contains(cor.Scope.Models, cor.Fallback) && len(cor.Scope.Versions) == 0 {
 		if cor.IsFailover() && len(cor.Scope.Models) == 1 {
 			return nil, api.BadField("fallback", "A model cannot fail over to itself. Choose another model.")

@@ -29,6 +29,7 @@ type Service struct {
 	ordered []*Point // the same gateways, sorted by name
 
 	names        atomic.Pointer[ModelNames] // nil if they must be computed again
+	lastNames    atomic.Pointer[ModelNames] // the last ones that gateways have reported; nil: there were none
 	deliveries   Deliveries                 // nil unless ClickHouse is configured
 	firstKey     string                     // the first pseudonym key that a gateway has reported
 	mixedKeys    bool                       // Another one was reported too.

@@ -102,6 +102,7 @@ type survey struct {
 	isObserved    bool   // the fix is requested by the provider's own name
 	isOldObserved bool   // the same for the incident's version
 	names         evaluation.Names
+	origins       correction.Origins
 	clamps        []string // the corrections in keep that limit the output
 }
 
@@ -109,6 +110,7 @@ type survey struct {
 func (w *survey) decide(q correction.Request, version, surface string) (v correction.Verdict) {
 	q.Org, q.Surface = order.EvalOrg, surface
 	probe.DescribeModel(&q, []order.ModelNames{w.base}, &w.model, version)
+	q.Origins = w.origins
 	w.policy.Decide(&q, w.now, &v)
 	return v
 }
@@ -116,7 +118,7 @@ func (w *survey) decide(q correction.Request, version, surface string) (v correc
 // survey finds out what a case meets if it tests a version as the fix, or its Candidate for "".
 func (c *Service) survey(s *state.State, k *evaluation.Case, fix string) (w *survey, err error) {
 	now := c.Cfg.Now()
-	w = &survey{keep: map[string]bool{}, now: correction.At(now)}
+	w = &survey{keep: map[string]bool{}, now: correction.At(now), origins: c.registry.ModelNamesLocked().Catalog.Origins()}
 	if w.model, err = c.served(k.Model); err != nil {
 		return nil, err
 	}

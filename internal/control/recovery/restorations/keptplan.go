@@ -243,7 +243,8 @@ func (p *keepPlanner) isGivenBack(stop *state.Record, target recovery.ModelVersi
 		return false
 	}
 	for _, kept := range p.s.UnendedOr(func(end state.End) bool { return end.Entry > request.Entry }) {
-		if !kept.EndRecorded() || !isMainKeptStop(kept) || readTarget(kept) != target {
+		isPrepared := !kept.StartsAt.IsZero() // Andon ends such a stop by itself.
+		if !kept.EndRecorded() || !isMainKeptStop(kept) || isPrepared || readTarget(kept) != target {
 			continue
 		}
 		wasInUse := kept.KeptFrom == stop.ID || p.hasCallersOf(kept, stop)
@@ -269,7 +270,7 @@ func (p *keepPlanner) findKeepingStop(stop *state.Record, target recovery.ModelV
 		if other.Level() == 0 || other.With != "" || slices.Contains(p.r.Corrections, other.ID) {
 			continue
 		}
-		if other.KeptFrom == stop.ID && readTarget(other) == target {
+		if other.KeptFrom == stop.ID && readTarget(other) == target && !other.StartsAt.After(p.now) {
 			return other
 		}
 		// An operator's stop of the whole model has another purpose, and will be lifted when that is served.

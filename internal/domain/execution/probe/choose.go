@@ -73,6 +73,7 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 	}
 	for _, t := range listTargets(g, &c.Scope) {
 		var q correction.Request
+		t.origins = w.Origins
 		t.describeModel(&q)
 		isOutside := p.models.Applies(&q) == effect.None
 		switch {

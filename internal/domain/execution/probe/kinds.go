@@ -240,6 +240,7 @@ func (p *planner) planDisable() (all []trial) {
 			s.spec.Stream = false
 			if s.isFineTune && s.entry.Base == "" {
 				s.target = newTarget(p.gateway.Models, s.entry, s.entry.Name, s.entry.Current)
+				s.origins = p.world.Origins
 			}
 		},
 		isUsable: func(req *testRequest) bool { return req.parsed.Features&rule.DisabledFeatures() == 0 },

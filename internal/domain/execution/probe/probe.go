@@ -42,6 +42,7 @@ type Gateway struct {
 
 // World holds what probes depend on besides the correction and the gateway.
 type World struct {
+	Origins  correction.Origins // of the gateways' models
 	Now      time.Time
 	InForce  *correction.Policy // InForce has the active corrections, compiled with Lists. It may be nil or incomplete.
 	Lists    map[string]string  // Lists has the dimension of each named list.

@@ -26,6 +26,7 @@ type target struct {
 	baseEntry                        string // baseEntry is the seller's entry from which a fine-tune was made.
 	isFineTune                       bool
 	entry                            *order.ModelNames
+	origins                          correction.Origins // of the gateway's catalog
 }
 
 // newTarget returns a version of the entry m, which is one of models. Corrections treat a fine-tune as a derivative
@@ -108,6 +109,7 @@ func (t *target) describeModel(q *correction.Request) {
 	q.Derivative = t.derivative
 	q.Version = t.version
 	q.BaseVersion = t.baseEntry
+	q.Origins = t.origins
 	q.Former = nil
 	if t.entry != nil {
 		q.Former = t.entry.Former
