@@ -156,9 +156,13 @@ func (r *reason) and(instead *reason) *reason {
 	return &all
 }
 
-// onlyThisCall reports whether a filter or a limit refuses, so that other calls to the model are served.
+// onlyThisCall reports whether a filter, a limit or a disabled feature refuses, so that other calls to the model are served.
 func (r *reason) onlyThisCall() bool {
-	return len(r.refused) > 0 && (r.refused[0].Filter() != nil || r.refused[0].Correction.Kind == correction.Rate)
+	if len(r.refused) == 0 {
+		return false
+	}
+	top := r.refused[0]
+	return top.Filter() != nil || top.Correction.Kind == correction.Rate || len(top.Correction.Params.Disable) > 0
 }
 
 // An ender writes the last bytes of an answer without blocking. more means that further bytes

@@ -111,7 +111,8 @@ func (c *call) decideResponder(rl *ruleset.Ruleset, now correction.Span, isRunni
 		m.Describe(&t.Request)
 		rl.Policy.Decide(&t.Request, now, &t.Verdict)
 		for _, rule := range t.Verdict.Refused {
-			if effect.ActsOnResponses(rule.Correction) && !slices.Contains(stops.refused, rule) {
+			isLeftOut := effect.ExceptsEntry(rule.Correction, c.model.Name)
+			if effect.ActsOnResponses(rule.Correction) && !isLeftOut && !slices.Contains(stops.refused, rule) {
 				stops.refused = append(stops.refused, rule)
 			}
 		}

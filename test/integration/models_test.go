@@ -96,6 +96,36 @@ func TestModels_WhatARestrictionLeavesOut(t *testing.T) {
 	})
 }
 
+func TestModels_AnExceptionLeavesOutACoveredEntry(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"block model=gpt-5 org=acme", "stop gpt-5"} {
+		runInOwnBubble(t, command, func(t *testing.T) {
+			s := startModelSite(t, largeEntry, "{name: helpdesk, upstream: maker, upstream_model: gpt-5}", "{name: "+fixedSnapshot+", upstream: maker}")
+			s.run(command + " --reason test --yes")
+			for _, entry := range []string{"helpdesk", fixedSnapshot} {
+				s.expectResponse(entry, "refused")
+				s.run("corrections except c-1 model=" + entry + " --reason test")
+				s.expectResponse(entry, "weights=")
+			}
+			s.expectResponse("gpt-5", "refused")
+		})
+	}
+}
+
+func TestModels_AStopDoesNotFallBackToTheCurrentSnapshot(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		current := dangerousSnapshots[0]
+		s := startModelSite(t, "{name: gpt-5, upstream: maker, fallback: "+current+"}", "{name: "+current+", upstream: maker}")
+		s.expectResponse("gpt-5", "SECRET")
+		time.Sleep(5 * time.Second)
+		s.expectError("stop gpt-5 --fallback "+current+" --reason test --yes", "cannot be the fallback")
+		s.run("stop gpt-5 --reason test --yes")
+		s.expectResponse("gpt-5", "refused")
+		s.expectResponse(current, "refused")
+	})
+}
+
 func TestModels_ACommandMeansTheSameWithoutAGateway(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
@@ -158,6 +188,15 @@ func TestModels_AFailedVersionStaysStopped(t *testing.T) {
 		expectTexts(t, s.run("corrections revert --before c-1 --reason test --yes"), "stays stopped")
 		s.expectOnlyTheFix()
 	})
+	runInOwnBubble(t, "undoing a lift", func(t *testing.T) {
+		s := startModelSite(t, largeEntry)
+		s.failEvals("stop gpt-5")
+		s.run("lift c-1 --reason test")
+		s.run("corrections revert --before c-2 --reason test --yes")
+		if listed := s.run("corrections"); strings.Count(listed, " active ") != 1 {
+			t.Error("only c-1 should be active:", listed)
+		}
+	})
 	runInOwnBubble(t, "expiry without a control plane", func(t *testing.T) {
 		s := startModelSite(t, largeEntry)
 		s.failEvals("stop gpt-5 --for 10m")
@@ -192,6 +231,9 @@ func TestModels_APinWithAnExpirySuspendsTheEarlierOne(t *testing.T) {
 		s.run("pin gpt-5 gpt-5-2025-08-07 --reason test --yes")
 		s.run("pin gpt-5 gpt-5-2026-03-15 --for 5s --reason test --yes")
 		s.expectResponse("gpt-5", "weights=gpt-5-2026-03-15")
+		if shown := s.run("corrections show c-1"); strings.Contains(shown, "Lift the one") {
+			t.Error("Andon advises ending the suspended pin:", shown)
+		}
 		time.Sleep(time.Minute)
 		s.expectResponse("gpt-5", "weights=gpt-5-2025-08-07")
 	})

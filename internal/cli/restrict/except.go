@@ -16,7 +16,8 @@ func (c *command) exceptCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "except ID org=NAME…", Short: "Exempt callers from an active correction",
 		Long: `Exempt callers from a correction, which stays active for everyone else. A caller must match all the
-conditions that you give. An exception needs the same approvals as a lift.
+conditions that you give. An exception needs the same approvals as a lift. With model=NAME, it leaves
+out one of the entries that the correction covers.
 
 An exception applies only to users whom an API key, a token or a proxy verifies. If the correction
 names several users, use --from-scope to remove a user from its scope instead. That also works for

@@ -34,6 +34,7 @@ func (c *command) liftCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "End corrections and restore access immediately",
 		Long: `End one or more corrections in a single step. To restore access in stages, use "andon restore".
+A version that has failed an eval stays stopped, until you lift the stop that remains for it.
 
 If your approval rules require it, the lift becomes an approval request, and the correction stays
 active until that is approved. One approval request covers all the corrections that you name.

@@ -65,7 +65,7 @@ func Meant(named []api.NamedModel) (out []string) {
 		what := n.Name + " is another name for model " + n.Model
 		switch {
 		case n.Linked && n.Version != "":
-			what = n.Name + " is included, because it serves a version of " + n.Model
+			what = n.Name + " is included, because it serves a snapshot or a fine-tune of " + n.Model
 		case n.Linked:
 			what = n.Name + " is included, because it serves the same model as " + n.Model
 		case strings.HasPrefix(n.Version, "ft:"):

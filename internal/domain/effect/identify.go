@@ -292,3 +292,13 @@ func (c Catalog) hasOrigin(entry, model string) bool {
 	found := c.Origins().Find(m.Base, m.Derivative)
 	return found != nil && slices.ContainsFunc(found.Current, func(o correction.Origin) bool { return o.Model == model })
 }
+
+// ExceptsEntry reports whether an exception of a correction names an entry, whatever its version and its callers.
+func ExceptsEntry(c *correction.Correction, entry string) bool {
+	for _, except := range c.Except.Alternatives() {
+		if except.HasOnly(correction.DimModels) && slices.Contains(except.Models, entry) {
+			return true
+		}
+	}
+	return false
+}

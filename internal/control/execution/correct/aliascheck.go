@@ -78,9 +78,9 @@ func (c *Service) explainUnmoved(ctx context.Context, check fleet.ModelCheck, id
 	served, failure, err := c.FindServedModel(ctx, check)
 	switch {
 	case err != nil:
-		return "Andon could not send a test request, because " + err.Error()
+		return "a test request did not show another version, because " + err.Error()
 	case failure != "":
-		return "a test request got " + failure + ", as it does while the provider answers with a stopped version"
+		return "a test request got " + failure
 	case served == "" || served == check.Version:
 		return "the response to a test request did not name its version"
 	}

@@ -150,7 +150,10 @@ func (c *Service) draftExcept(s *state.State, b exceptWhat, now time.Time) ([]co
 		}
 		next := one.Correction
 		except, added := effect.AddExcept(next.Except, b.Except)
-		if !added || !names.Catalog.AffectedBy(&next).Overlaps(names.Catalog.Exempted(&next, b.Except)) {
+		isExcepted := func(m *effect.Model) bool { return slices.Contains(b.Except.Models, m.Name) }
+		exemptsSomebody := names.Catalog.AffectedBy(&next).Overlaps(names.Catalog.Exempted(&next, b.Except)) ||
+			slices.ContainsFunc(names.Catalog.ListCoveredByOrigin(&next), isExcepted)
+		if !added || !exemptsSomebody {
 			continue
 		}
 		next.Except = except

@@ -118,7 +118,7 @@ func (c *Service) KeepFailedVersions(s *state.State, drafts []core.Draft) []core
 	if len(s.Evaluations.All()) == 0 {
 		return drafts
 	}
-	var ending, named []string
+	var ending, named, reinstated []string
 	created := 0
 	for _, d := range drafts {
 		if strings.HasPrefix(d.Kind, "restoration.") {
@@ -128,6 +128,7 @@ func (c *Service) KeepFailedVersions(s *state.State, drafts []core.Draft) []core
 		case entry.CreatedBody:
 			created++
 		case entry.RestoredBody:
+			reinstated = slicesx.Map(b.Reinstate, func(cor correction.Correction) string { return cor.ID })
 			ending = slices.Concat(ending, b.Lift, slicesx.Map(b.Change, func(cor correction.Correction) string { return cor.ID }))
 		case entry.ChangedBody:
 			if d.Kind == entry.TypeLifted || d.Kind == entry.TypeExcepted || d.Kind == entry.TypeExpired {
@@ -141,6 +142,9 @@ func (c *Service) KeepFailedVersions(s *state.State, drafts []core.Draft) []core
 	var kept []keptStop
 	for _, id := range ending {
 		if r := s.Correction(id); r != nil && mayKeepVersions(r) && !r.Status(c.EarliestNow()).Scheduled() {
+			if slices.Contains(reinstated, r.KeptFrom) { // The whole stop returns, so this part of it is not needed.
+				continue
+			}
 			c.View(func(s *state.State) {
 				kept = append(kept, c.planKeptStops(s, r, ending, slices.Contains(named, id))...)
 			})
@@ -229,7 +233,7 @@ func refuseFailedPin(s *state.State, pin *correction.Correction) error {
 	for _, model := range pin.Scope.Models {
 		if pin.Params.Pin != "" && pin.Mode != correction.Shadow && s.FindFault(model, pin.Params.Pin, nil) != nil {
 			return api.BadField("params.pin", "Version "+pin.Params.Pin+" of "+model+" is not cleared for use, because it has failed an eval. "+
-				"Pin another version. If the eval is wrong, override it in a restoration.")
+				"Pin another version. If the eval is wrong, see: andon restorations override --help")
 		}
 	}
 	return nil

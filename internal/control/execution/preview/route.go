@@ -51,7 +51,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		return cor, err
 	}
 	cor.Params.Observed = cor.Params.Observed || c.PinsKnownSnapshot(&cor)
-	if err := c.completeFailover(&cor); err != nil {
+	if err := cmp.Or(c.completeFailover(&cor), c.avoidCurrentSnapshot(&cor)); err != nil {
 		return cor, err
 	}
 	c.coverNames(&cor, now)

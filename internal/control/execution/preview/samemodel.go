@@ -1,12 +1,15 @@
 package preview
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
 
@@ -15,7 +18,7 @@ import (
 func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
 	covered := models.ListCoveredByOrigin(cor)
 	for _, o := range models.OtherNames(models.WidenStop(cor)) {
-		if slices.ContainsFunc(covered, func(m *effect.Model) bool { return m.Name == o.Model.Name }) {
+		if slices.ContainsFunc(covered, func(m *effect.Model) bool { return m.Name == o.Model.Name }) || effect.ExceptsEntry(cor, o.Model.Name) {
 			continue
 		}
 		if o.InScope || cor.Params.Pin != "" && o.Of.Version == cor.Params.Pin || len(out) == maxInstead {
@@ -94,4 +97,36 @@ func (c *Service) WithholdsVersion() func(pin *correction.Correction, org string
 	return func(pin *correction.Correction, org string) bool {
 		return pin.Params.Pin != "" && snapshotFor(org).ObstacleTo(pin, org).Extent == effect.All
 	}
+}
+
+// avoidCurrentSnapshot keeps a stop from sending a model's callers to the entry of the snapshot that they get anyway.
+// The caller must not hold mu.
+func (c *Service) avoidCurrentSnapshot(stop *correction.Correction) error {
+	if stop.Kind != correction.Stop || stop.IsFailover() || len(stop.Scope.Versions) > 0 {
+		return nil
+	}
+	models := c.registry.Catalog()
+	for _, name := range stop.Scope.Models {
+		m := models.Model(name)
+		fallback := cmp.Or(stop.Fallback, m.Fallback)
+		isCurrent := core.Read(c.Core, func(*state.State) bool {
+			served := c.fleet.FindServed(name, m.Version)
+			return served != nil && served.Name == fallback && models[fallback] != nil
+		})
+		if !isCurrent || !slices.ContainsFunc(models.ListCoveredByOrigin(refuseInstead(stop)), func(m *effect.Model) bool { return m.Name == fallback }) {
+			continue
+		}
+		if stop.Fallback != "" {
+			return api.BadField("fallback", fallback+" cannot be the fallback for "+name+", because the provider answers requests for "+name+
+				" with that snapshot. Choose another model, or none.")
+		}
+		stop.Fallback = correction.NoFallback
+	}
+	return nil
+}
+
+func refuseInstead(stop *correction.Correction) *correction.Correction {
+	refusing := *stop
+	refusing.Fallback = correction.NoFallback
+	return &refusing
 }

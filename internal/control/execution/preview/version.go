@@ -146,7 +146,7 @@ func warnOfFaultyPin(s *state.State, cor *correction.Correction) (warnings []api
 		if exposure.IsVisibleTo(s, incident.Reader{ID: "anyone"}) {
 			reason = exposure.Fault.Describe()
 		}
-		detail := "The pinned version " + cor.Params.Pin + " " + reason + ". Unless these callers must get it, pin another version."
+		detail := "The pinned version " + cor.Params.Pin + " " + reason + ". Pin another version."
 		warnings = append(warnings, api.Warning{Code: "untested_model", Field: "params.pin", Detail: detail})
 	}
 	return warnings

@@ -159,7 +159,7 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 	case strings.Contains(answer.Body, explain.CodeShuttingDown):
 		return ModelReply{}, &fleet.GatewayGoneError{Why: "gateway " + r.route.Gateway + " shut down"}
 	case answer.FallbackFrom != "", isRefusedByCorrection(&answer):
-		return ModelReply{}, errors.New("a correction kept the test request from " + r.check.Model)
+		return ModelReply{}, errors.New("a correction kept the test request from " + r.check.Model + ", or withheld its response")
 	}
 	reply := ModelReply{Gateway: r.route.Gateway, Status: answer.Status,
 		Verdict: r.plan.Model.Judge(request.Path, answer.Status, []byte(answer.Body))}

@@ -20,6 +20,9 @@ func addMaskedDoubt(s *state.State, found *Findings, r *state.Record, models eff
 		if !models.Masks(&other.Correction, &r.Correction) || !other.Status(now).Enforced() {
 			continue
 		}
+		if isSuspension := !other.ExpiresAt.IsZero() && (r.ExpiresAt.IsZero() || other.ExpiresAt.Before(r.ExpiresAt)); isSuspension && r.Params.Pin != "" {
+			continue // The pin applies again when the other one expires, so nobody should lift it.
+		}
 		if len(s.RestrictedIncidents(other.ID)) > 0 {
 			found.Add(api.DoubtMasked, "Another correction"+consequence+" The details are need-to-know.", nil)
 		} else {

@@ -112,7 +112,7 @@ func (n *ModelNames) widenStop(cor *correction.Correction) (added []api.NamedMod
 		if !o.Current {
 			name = o.Model.Version
 		}
-		if isNew && o.InScope && !slices.ContainsFunc(added, func(a api.NamedModel) bool { return a.Name == name }) {
+		if isNew && o.InScope && !effect.ExceptsEntry(cor, o.Model.Name) && !slices.ContainsFunc(added, func(a api.NamedModel) bool { return a.Name == name }) {
 			added = append(added, api.NamedModel{Name: name, Model: o.Of.Name, Linked: true})
 		}
 	}
