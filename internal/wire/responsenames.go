@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"strings"
+	"sync"
 
 	"andon/internal/wire/scan"
 )
@@ -73,8 +74,19 @@ func (n *ResponseNames) ReadFirst(data []byte) { n.read(data, true) }
 func (n *ResponseNames) Read(data []byte) { n.read(data, false) }
 
 func (n *ResponseNames) read(data []byte, stopsEarly bool) {
-	r := nameReader{ResponseNames: n, s: scan.New(nil), stopsEarly: stopsEarly}
-	defer r.s.Free()
+	r := nameReaders.Get().(*nameReader)
+	*r = nameReader{ResponseNames: *n, s: scan.New(data), stopsEarly: stopsEarly}
+	r.readAll(data)
+	*n = r.ResponseNames
+	r.s.Free()
+	*r = nameReader{} // Its strings can refer to the response.
+	nameReaders.Put(r)
+}
+
+// nameReaders are reused, because their recursion keeps them off the stack and every response needs one.
+var nameReaders = sync.Pool{New: func() any { return new(nameReader) }}
+
+func (r *nameReader) readAll(data []byte) {
 	for rest := data; len(rest) > 0 && !r.isDone(); {
 		rest = bytes.TrimLeft(bytes.TrimPrefix(rest, []byte("data:")), " \t\r")
 		if len(rest) > 0 && (rest[0] == '{' || rest[0] == '[') {
@@ -88,9 +100,9 @@ func (n *ResponseNames) read(data []byte, stopsEarly bool) {
 			_, rest, _ = bytes.Cut(rest, []byte("\n"))
 		}
 	}
-	if n.count == 0 { // Gemini puts both at the end, so data may begin anywhere.
-		n.setID(readLastMember(r.s, data, `"responseId":`))
-		n.addModel(readLastMember(r.s, data, `"modelVersion":`))
+	if r.count == 0 { // Gemini puts both at the end, so data may begin anywhere.
+		r.setID(readLastMember(r.s, data, `"responseId":`))
+		r.addModel(readLastMember(r.s, data, `"modelVersion":`))
 	}
 }
 
@@ -104,7 +116,7 @@ func readLastMember(s *scan.Scanner, data []byte, name string) string {
 }
 
 type nameReader struct {
-	*ResponseNames
+	ResponseNames
 	s          *scan.Scanner
 	stopsEarly bool
 }
