@@ -31,6 +31,8 @@ type Model struct {
 	Aliases  []string          `json:"aliases,omitempty"`  // other names that callers can use for it
 	Versions map[string]string `json:"versions,omitempty"` // versions, by the names that callers can use
 
+	Defaults []string `json:"default_versions,omitempty"` // each version that a gateway serves by default; missing: gateways agree
+
 	Pinned string `json:"pinned,omitempty"` // the version that a pin gives all its callers instead of version
 
 	Served []ServedVersion `json:"served,omitempty"` // the names that its responses gave today and yesterday (UTC), most frequent first

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/ledgererr"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -88,6 +89,8 @@ type Problem struct {
 	Near   string  `json:"near,omitempty"`   // the allowed value that was probably meant
 	Action *Action `json:"action,omitempty"` // hint as data, if the hint is one command
 
+	Revoked bool `json:"revoked,omitzero"` // with the code credential_refused: an operator has revoked this credential
+
 	Warnings []Warning `json:"warnings,omitempty"` // with the code needs_consent: the findings, whose codes the request can list in accept
 }
 
@@ -155,7 +158,7 @@ func AsProblem(err error) *Problem {
 	case errors.As(err, &f):
 		return fromField(f)
 	case errors.As(err, &tooLarge):
-		return NewProblem("body_too_large", "The request body exceeds the maximum of 8 MiB.")
+		return NewProblem("body_too_large", "The request body exceeds the maximum of "+bounded.FormatLimit(int(tooLarge.Limit))+".")
 	case errors.Is(err, ledgererr.ErrFull):
 		return NewProblem("ledger_full", "Nothing has changed, because the disk that stores the audit log is full or refused the write. Free some disk space, then retry. Gateways keep their last policy, and emergency orders still work.")
 	case errors.Is(err, ledgererr.ErrUnsure):

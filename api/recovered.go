@@ -85,3 +85,11 @@ type Undone struct {
 	Acknowledged []string `json:"acknowledged,omitempty"` // orgs, and keys as key:k-1, that had acknowledged a use
 	Users        []string `json:"users,omitempty"`        // users that had been taken out of the scope
 }
+
+// NameRecoverySource says where recovered changes come from. gateway is empty for the control plane's own copy.
+func NameRecoverySource(gateway string) string {
+	if gateway == "" {
+		return "the copy of the policy"
+	}
+	return "gateway " + gateway
+}

@@ -178,41 +178,6 @@ func splitTail(data []byte) (records [][]byte, good int) {
 	return records, good
 }
 
-// appendTail writes the pending orders and waits until they are durable.
-func (f *Follower) appendTail() error {
-	path := f.path(tailFile)
-	_, err := os.Stat(path)
-	fresh := errors.Is(err, fs.ErrNotExist)
-	if !f.clean && !fresh { // an earlier write failed halfway
-		data, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		_, good := splitTail(data)
-		if err := os.Truncate(path, int64(good)); err != nil {
-			return err
-		}
-	}
-	w, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	f.clean = false
-	_, err = w.Write(encodeTail(f.pending))
-	if err = errors.Join(err, w.Sync(), w.Close()); err != nil {
-		return err
-	}
-	if fresh {
-		if err := durable.SyncDir(f.dir); err != nil {
-			return err
-		}
-	}
-	f.clean = true
-	f.tail += len(f.pending)
-	f.pending = nil
-	return nil
-}
-
 // encodeTail returns the records of signed orders.
 func encodeTail(orders [][]byte) (records []byte) {
 	for _, signed := range orders {
@@ -223,30 +188,6 @@ func encodeTail(orders [][]byte) (records []byte) {
 	return records
 }
 
-// writeState replaces the state, then its copy, and then the tail. The tail is replaced in one step, because the
-// orders after the state may have been acknowledged already.
-func (f *Follower) writeState() error {
-	for i := range stateFiles {
-		if err := f.resynced.storeFile(i); err != nil {
-			return err
-		}
-	}
-	var err error
-	if len(f.pending) == 0 {
-		err = remove(f.path(tailFile))
-	} else {
-		err = durable.WriteFile(f.path(tailFile), encodeTail(f.pending), 0o600)
-	}
-	if err != nil {
-		return err
-	}
-	f.clean = true
-	f.tail = len(f.pending)
-	f.pending = nil
-	f.resynced = nil
-	return nil
-}
-
 func remove(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -255,26 +196,6 @@ func remove(path string) error {
 }
 
 func (f *Follower) emergencyPath(id string) string { return filepath.Join(f.dir, emergencyDir, id) }
-
-// keepEmergency writes an emergency order to disk, durably.
-func (f *Follower) keepEmergency(id string) error {
-	return durable.WriteFile(f.emergencyPath(id), f.raw[id], 0o600)
-}
-
-// forgetAdopted removes the files of emergency orders that the control plane has adopted. If a
-// file reappears after a crash, it is recognised when it is loaded.
-func (f *Follower) forgetAdopted() error {
-	for id := range f.raw {
-		if f.holdsEmergency(id) {
-			continue
-		}
-		if err := remove(f.emergencyPath(id)); err != nil {
-			return fmt.Errorf("cannot delete the stored emergency order %s: %w", id, err)
-		}
-		delete(f.raw, id)
-	}
-	return nil
-}
 
 // loadEmergencies reads the stored emergency orders. It ignores their window, which was checked
 // when they were accepted.

@@ -38,8 +38,8 @@ func listFiles(t testing.TB, dir string) (names []string) {
 // writeTail stores signed orders without checking them.
 func writeTail(t testing.TB, dir string, orders ...[]byte) {
 	t.Helper()
-	f := Follower{dir: dir, clean: true, pending: orders}
-	ok(t, f.appendTail())
+	w := Write{dir: dir, isTailClean: true, orders: orders}
+	ok(t, w.appendTail())
 }
 
 func TestOpenFollower_FailsWithoutAFolder(t *testing.T) {

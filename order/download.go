@@ -1,6 +1,7 @@
 package order
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -49,18 +50,28 @@ func (d *Download) Prepare(signed []byte) {
 	if d.err != nil {
 		return
 	}
+	_ = durable.Bound(d.follower.path(stateFile), d.writeFiles) // Persist tries again, and reports the error.
+}
+
+func (d *Download) writeFiles() error {
+	defer func() {
+		if d.isClosed.Load() { // The disk has been slower than the download.
+			d.Close()
+		}
+	}()
 	for i, name := range stateFiles {
 		file, err := durable.Create(d.follower.path(name), 0o600)
 		if err != nil {
-			return // Persist tries again, and reports the error.
+			return err
 		}
-		_, err = file.Write(signed)
-		if err != nil || file.Sync() != nil {
+		_, err = file.Write(d.signed)
+		if err = errors.Join(err, file.Sync()); err != nil {
 			file.Discard()
-			return
+			return err
 		}
 		d.files[i].Store(file)
 	}
+	return nil
 }
 
 // Close removes the temporary files that Persist has not used. It is safe for concurrent use.

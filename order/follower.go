@@ -174,6 +174,23 @@ func (f *Follower) Signed(id string) []byte { return f.raw[id[:min(len(id), emer
 // [ErrNotKept] means that the order is in force, but only in memory: Persist tries again to
 // write it.
 func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, error) {
+	e, err := f.AcceptEmergency(signed, now)
+	if err != nil {
+		return e, err
+	}
+	if err := f.Persist(); !f.HasStored(e.ID) {
+		return e, fmt.Errorf("emergency order %s is %w: %w", e.ID, ErrNotKept, err)
+	}
+	return e, nil
+}
+
+// HasStored reports whether an accepted emergency order is on disk, or no longer has to be.
+func (f *Follower) HasStored(id string) bool {
+	return !slices.Contains(f.unkept, id[:min(len(id), emergencyIDLength)])
+}
+
+// AcceptEmergency is [Follower.OfferEmergency], but leaves the disk to the next write.
+func (f *Follower) AcceptEmergency(signed []byte, now time.Time) (Emergency, error) {
 	e, err := OpenEmergency(signed, f.Trust())
 	if err != nil {
 		return Emergency{}, err
@@ -193,13 +210,9 @@ func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, erro
 	if now.After(e.NotAfter) {
 		return Emergency{}, fmt.Errorf("cannot accept emergency order %s: %w (the deadline was %s)", e.ID, ErrExpired, e.NotAfter.Format(time.RFC3339))
 	}
-	// Apply it in memory first: a full disk is no reason to ignore a stop.
 	f.emergencies = slices.Insert(slices.Clone(f.emergencies), at, e)
 	f.raw[e.ID] = slices.Clone(signed)
-	if err := f.keepEmergency(e.ID); err != nil {
-		f.unkept = append(f.unkept, e.ID)
-		return form, fmt.Errorf("emergency order %s is %w: %w", e.ID, ErrNotKept, err)
-	}
+	f.unkept = append(f.unkept, e.ID)
 	return form, nil
 }
 
@@ -214,40 +227,6 @@ func (f *Follower) dropAdopted() {
 	}
 	f.emergencies = keep // the next Persist removes their files, after the state is durable
 	f.dropTaken()
-}
-
-// Persist makes all changes by Offer and FinishDownload durable. Call it before acknowledging a
-// revision. After an error it can be called again; what was durable before still is.
-func (f *Follower) Persist() error {
-	// Write the successions first: without them, what the new keys signed could not be verified
-	// again.
-	err := f.keepLinks()
-	if err == nil {
-		err = f.keepForgotten()
-	}
-	switch {
-	case err != nil:
-	case f.resynced != nil:
-		err = f.writeState()
-	case len(f.pending) > 0:
-		err = f.appendTail()
-	}
-	if err != nil {
-		return fmt.Errorf("cannot store policy revision %d: %w", f.state.Revision, err)
-	}
-	for len(f.unkept) > 0 {
-		id := f.unkept[0]
-		if f.holdsEmergency(id) {
-			if err := f.keepEmergency(id); err != nil {
-				return fmt.Errorf("cannot store emergency order %s: %w", id, err)
-			}
-		}
-		f.unkept = f.unkept[1:]
-	}
-	if err := f.removeTaken(); err != nil {
-		return fmt.Errorf("cannot store policy revision %d: %w", f.state.Revision, err)
-	}
-	return f.forgetAdopted()
 }
 
 // note adds an error to Damage.

@@ -234,7 +234,7 @@ func TestValidRecordsThatDoNotFollow(t *testing.T) {
 	dir := t.TempDir()
 	f := reopen(t, dir)
 	f.pending = [][]byte{c.sent[0], c.sent[1], c.sent[3]}
-	if err := f.appendTail(); err != nil {
+	if err := f.Persist(); err != nil {
 		t.Fatal(err)
 	}
 	f = reopen(t, dir)

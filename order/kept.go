@@ -118,29 +118,6 @@ func (f *Follower) Held() (Held, error) {
 	return h, err
 }
 
-// keepForgotten writes what is kept to disk. This must happen before the state that lacks it is
-// written.
-func (f *Follower) keepForgotten() error {
-	for len(f.unkeptKept) > 0 {
-		k := f.unkeptKept[0]
-		data, err := canonical(k)
-		if err != nil {
-			return err
-		}
-		if err := os.MkdirAll(f.path(keptDir), 0o700); err != nil {
-			return err
-		}
-		if err := durable.WriteFile(filepath.Join(f.path(keptDir), k.Name()), data, 0o600); err != nil {
-			return err
-		}
-		if err := durable.SyncDir(f.dir); err != nil {
-			return err
-		}
-		f.unkeptKept = f.unkeptKept[1:]
-	}
-	return nil
-}
-
 // dropTaken removes what the control plane has taken over, according to the state. From now on
 // it is part of the state, or was lifted.
 func (f *Follower) dropTaken() {
@@ -152,24 +129,6 @@ func (f *Follower) dropTaken() {
 		f.setKept(slices.DeleteFunc(slices.Clone(f.kept), taken))
 		f.unkeptKept = slices.DeleteFunc(slices.Clone(f.unkeptKept), taken)
 	}
-}
-
-// removeTaken removes the files of what is no longer kept. The state must be durable by then.
-func (f *Follower) removeTaken() error {
-	entries, err := os.ReadDir(f.path(keptDir))
-	if errors.Is(err, fs.ErrNotExist) || len(entries) == 0 {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if !slices.ContainsFunc(f.kept, func(k *Kept) bool { return k.Name() == e.Name() }) && !strings.HasSuffix(e.Name(), brokenSuffix) {
-			if err := remove(filepath.Join(f.path(keptDir), e.Name())); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // loadKept reads what was kept before a restart.

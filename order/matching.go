@@ -25,6 +25,23 @@ type MatchingAsk struct {
 
 	Recent time.Time `json:"recent"`         // Served and restricted requests are counted from this time on.
 	Until  time.Time `json:"until,omitzero"` // Requests that began later do not count.
+
+	// Now is the control plane's time, so that a gateway can convert the other times to its own clock.
+	Now time.Time `json:"now,omitzero"`
+}
+
+// Shift adds a difference to all times of the question.
+func (q *MatchingAsk) Shift(by time.Duration) {
+	times := []*time.Time{&q.Recent, &q.Until}
+	for i := range q.Restrictions {
+		r := &q.Restrictions[i]
+		times = append(times, &r.From, &r.ChangedAt, &r.Until)
+	}
+	for _, at := range times {
+		if !at.IsZero() {
+			*at = at.Add(by)
+		}
+	}
 }
 
 // RequestSubject picks requests out of the records. It has a prompt, callers, a model or a change.

@@ -42,6 +42,13 @@ type Beat struct {
 	// UpstreamsDown is set if Notice says only that upstreams cannot be reached.
 	UpstreamsDown bool `json:"upstreams_down,omitzero"`
 
+	// HasFailingTask is set if an internal error keeps stopping one of the gateway's tasks. The notice names it.
+	HasFailingTask bool `json:"failing_task,omitzero"`
+
+	// ClockAheadSeconds is how far the gateway's clock is ahead of the control plane's, if that is more than
+	// MaxClockDifference. It is negative for a clock that is behind.
+	ClockAheadSeconds int64 `json:"clock_ahead_s,omitzero"`
+
 	// HasBadKeyFile is set if the key_file of an upstream cannot be read, or the provider rejects its new key. The
 	// gateway then uses an earlier key, which a restart would lose.
 	HasBadKeyFile bool `json:"bad_key_file,omitzero"`
@@ -293,3 +300,6 @@ func Pseudonym(user string) string {
 	}
 	return "~" + user
 }
+
+// MaxClockDifference is how far a gateway's clock may differ from the control plane's before its times count as wrong.
+const MaxClockDifference = 30 * time.Second

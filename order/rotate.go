@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
 )
 
@@ -256,24 +255,6 @@ const (
 	linksCopy = "successions.copy.json"
 )
 
-// keepLinks writes the successions that were followed.
-func (f *Follower) keepLinks() error {
-	if !f.unkeptLinks {
-		return nil
-	}
-	data, err := canonical(Successions{f.line.raw})
-	if err != nil {
-		return err
-	}
-	for _, name := range []string{linksFile, linksCopy} {
-		if err := durable.WriteFile(f.path(name), data, 0o600); err != nil {
-			return err
-		}
-	}
-	f.unkeptLinks = false
-	return nil
-}
-
 // loadLinks follows the stored successions again. If the two files differ, it follows both: one
 // was written just before the process ended.
 func (f *Follower) loadLinks() {
@@ -302,7 +283,10 @@ func (f *Follower) loadLinks() {
 	// If a succession is lost, a withdrawn key would count again.
 	f.lost = f.lost || read > 0 && good == 0
 	if f.unkeptLinks = read > 0 && good < 2 && len(f.line.links) > 0; f.unkeptLinks {
-		if err := f.keepLinks(); err != nil {
+		w := Write{dir: f.dir, successions: Successions{f.line.raw}}
+		err := w.writeSuccessions()
+		f.unkeptLinks = err != nil
+		if err != nil {
 			f.note("cannot rewrite the file of signing key rotations: %w", err)
 		}
 	}

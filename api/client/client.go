@@ -115,12 +115,16 @@ func NewWithDialer(address, token string, ca *credential.Trusted, dial func(ctx 
 func HTTP() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4,
-			IdleConnTimeout: 5 * time.Second}, // less than the control plane waits, so that no command is sent just as it closes
+			TLSHandshakeTimeout: handshakeTimeout,
+			IdleConnTimeout:     5 * time.Second}, // less than the control plane waits, so that no command is sent just as it closes
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse
 		},
 	}
 }
+
+// handshakeTimeout ends the wait for a frozen control plane, whose kernel still accepts connections.
+const handshakeTimeout = 10 * time.Second
 
 // Upload is a request body that is streamed unchanged.
 type Upload struct {

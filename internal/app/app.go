@@ -86,14 +86,15 @@ type App struct {
 
 	clouds cloudauth.Set // the gateway's credentials for upstreams with the setting auth
 
-	stops   []stop                          // in the order of starting
-	ca      *credential.Authorities         // the installation's certificate authorities; nil: not needed yet
-	files   map[string]*credential.Files    // certificates that listeners read from files, by configuration path
-	joined  *credential.Joined              // the credentials that the gateway got by joining; nil: it has not joined
-	admits  atomic.Pointer[control.Control] // decides which certificates the bus accepts; nil until the control plane runs
-	opening sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
-	server  *embedded.Server
-	bus     *bus.Bus // the control plane's connection
+	stops    []stop                          // in the order of starting
+	ca       *credential.Authorities         // the installation's certificate authorities; nil: not needed yet
+	files    map[string]*credential.Files    // certificates that listeners read from files, by configuration path
+	joined   *credential.Joined              // the credentials that the gateway got by joining; nil: it has not joined
+	isNewPod bool                            // This process has joined with the join secret.
+	admits   atomic.Pointer[control.Control] // decides which certificates the bus accepts; nil until the control plane runs
+	opening  sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
+	server   *embedded.Server
+	bus      *bus.Bus // the control plane's connection
 
 	controlPlanes *follow.Cluster // what the gateway knows about them
 

@@ -146,6 +146,7 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 	cc.PseudonymizeUsers = a.cfg.Control.PseudonymizeUsers
 	cc.Probes = a.cfg.Control.Probes.Settings()
 	cc.Erasures, cc.Revocations = a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
+	cc.Policies = a.cfg.PoliciesFolder()
 	cc.LastBackup = a.cfg.Layout().FindLastBackup
 	cc.Actuators = a.cfg.Control.Actuators
 	cc.UsageSources = a.cfg.Control.ListUsageSources()

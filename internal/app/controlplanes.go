@@ -56,6 +56,9 @@ func (c *controlPlanes) IsBusConnected() bool { return c.bus.Connected() }
 func (c *controlPlanes) CheckIn(ctx context.Context, address string, q order.CheckIn) (answer order.CheckInAnswer, err error) {
 	q.Secret = c.secret
 	err = c.call(ctx, address, ops.CheckIn.Spec, q, &answer)
+	if refusal, ok := errors.AsType[*controlRefusal](err); ok && refusal.Revoked {
+		err = fmt.Errorf("%w: %w", follow.ErrRevoked, err)
+	}
 	if isCredentialRefused(err) {
 		err = fmt.Errorf("%w: %w", follow.ErrRefused, err)
 	}

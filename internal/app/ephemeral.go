@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"context"
+	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,6 +20,7 @@ import (
 
 	"andon/internal/gateway/follow"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/ops"
@@ -31,6 +33,8 @@ var errNoExternalBus = errors.New("the control plane uses external NATS servers,
 
 // errStoppedWaiting means that a pod was shut down before it could join, which is no failure of the pod.
 var errStoppedWaiting = errors.New("the gateway was shut down while it waited")
+
+const unstoredCredential = "the disk is full, so the gateway keeps its credential only in memory, and will need a control plane to restart"
 
 const rejoinedMessage = "joined the control plane again, because it had no record of this gateway"
 
@@ -70,7 +74,17 @@ func (a *App) joinWithSecret(ctx context.Context) error {
 
 // joinAsNewPod keeps trying to join until it succeeds, is finally refused, or ctx ends.
 func (a *App) joinAsNewPod(ctx context.Context, dir string) (joined *credential.Joined, err error) {
-	if err := follow.MarkNew(dir); err != nil {
+	a.isNewPod = true
+	var key *ecdsa.PrivateKey
+	if err = follow.MarkNew(dir); err == nil {
+		key, err = credential.OpenKey(dir)
+	}
+	if durable.Full(err) {
+		a.log.Warn(unstoredCredential, "error", err)
+		dir = credential.InMemory
+		key, err = credential.NewKey()
+	}
+	if err != nil {
 		return nil, err
 	}
 	stopServingHealth, err := a.serveHealthWhileJoining(ctx)
@@ -79,7 +93,7 @@ func (a *App) joinAsNewPod(ctx context.Context, dir string) (joined *credential.
 	}
 	defer stopServingHealth()
 	err = a.retryControl(ctx, func() (err error) {
-		joined, err = a.exchangeSecret(ctx, dir)
+		joined, err = a.exchangeSecret(ctx, dir, key)
 		return err
 	})
 	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
@@ -89,7 +103,7 @@ func (a *App) joinAsNewPod(ctx context.Context, dir string) (joined *credential.
 }
 
 // exchangeSecret has the control plane prove that it knows the join secret, and only then sends it the secret.
-func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joined, error) {
+func (a *App) exchangeSecret(ctx context.Context, dir string, key *ecdsa.PrivateKey) (*credential.Joined, error) {
 	secret, nonce := a.cfg.Control.JoinSecret, rand.Text()
 	body, err := json.Marshal(credential.PinRequest{Nonce: nonce})
 	if err != nil {
@@ -103,7 +117,7 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	if !proof.Verify(secret, nonce) {
 		return nil, errWrongSecret
 	}
-	key, body, err := prepareJoin(dir, a.cfg.Gateway.Name, secret)
+	body, err = prepareJoin(key, a.cfg.Gateway.Name, secret)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +127,12 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	if err := a.callControl(ctx, a.cfg.Gateway.JoinURL, ops.JoinGateway.Spec, pinned, body, &grant); err != nil {
 		return nil, err
 	}
-	return credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)
+	joined, err := credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)
+	if durable.Full(err) {
+		a.log.Warn(unstoredCredential, "error", err)
+		return credential.Keep(credential.InMemory, grant, key, credential.Token{Secret: secret}, vouched)
+	}
+	return joined, err
 }
 
 // rejoin registers the credential of a running gateway again. The control plane forgets a gateway that was deleted
@@ -136,9 +155,7 @@ func (a *App) rejoin(ctx context.Context) error {
 
 // prepareRejoin returns the body of a running pod's request to join.
 func (a *App) prepareRejoin() ([]byte, error) {
-	name := a.cfg.Gateway.Name
-	_, body, err := prepareJoin(a.cfg.Layout().Gateway(name), name, a.cfg.Control.JoinSecret)
-	return body, err
+	return prepareJoin(a.joined.Key(), a.cfg.Gateway.Name, a.cfg.Control.JoinSecret)
 }
 
 // awaitCredentialCheck waits until the credential should be checked again. A gateway without a lease checks sooner if
@@ -211,6 +228,7 @@ func (a *App) retryControl(ctx context.Context, request func() error) error {
 // A controlRefusal is an error response of the control plane.
 type controlRefusal struct {
 	Code, Detail string
+	Revoked      bool `json:"revoked"`
 	status       int
 }
 

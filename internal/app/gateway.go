@@ -45,6 +45,7 @@ func (a *App) startGateway(ctx context.Context) error {
 	}
 	if a.joined != nil {
 		gc.ControlPlanes = a.newControlPlanes(b)
+		gc.IsNewPod = a.isNewPod
 	}
 	if gc.Telemetry, err = a.startTelemetry(ctx); err != nil {
 		return err

@@ -98,7 +98,11 @@ func (a *App) applyGrant(g credential.Grant) {
 // join exchanges a join token for credentials. It retries while the control plane cannot be
 // reached, until ctx ends. A refusal is final.
 func (a *App) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
-	key, body, err := prepareJoin(dir, t.Gateway, t.Secret)
+	key, err := credential.OpenKey(dir)
+	if err != nil {
+		return nil, err
+	}
+	body, err := prepareJoin(key, t.Gateway, t.Secret)
 	if err != nil {
 		return nil, err
 	}
@@ -125,21 +129,17 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 	}
 }
 
-// prepareJoin returns the gateway's private key and the body of its request to join.
-func prepareJoin(dir, gateway, secret string) (*ecdsa.PrivateKey, []byte, error) {
-	key, err := credential.OpenKey(dir)
-	if err != nil {
-		return nil, nil, err
-	}
+// prepareJoin returns the body of a gateway's request to join.
+func prepareJoin(key *ecdsa.PrivateKey, gateway, secret string) ([]byte, error) {
 	request, err := credential.NewRequest(key)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	body, err := json.Marshal(map[string]string{"gateway": gateway, "secret": secret, "request": request})
 	if err != nil {
-		return nil, nil, fmt.Errorf("cannot prepare the request to join the control plane: %w", err)
+		return nil, fmt.Errorf("cannot prepare the request to join the control plane: %w", err)
 	}
-	return key, body, nil
+	return body, nil
 }
 
 // keepJoined renews the gateway's certificate before it expires, or when the installation's

@@ -19,6 +19,10 @@ import (
 // startChatMaker starts a maker that takes only Chat Completions, at one path, with its own key and for one model.
 func startChatMaker(t *testing.T, path, key, model string) string {
 	s := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/models") { // The gateway looks for context windows.
+			http.NotFound(w, r)
+			return
+		}
 		var request struct {
 			Model  string `json:"model"`
 			Stream bool   `json:"stream"`

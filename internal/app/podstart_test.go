@@ -278,7 +278,7 @@ func TestPodStart_WhileTheDatabaseIsDown(t *testing.T) {
 			if pod.app.gateway.HasLease() {
 				t.Error("a control plane without its database has granted a lease")
 			}
-			revoked.start().awaitUnready("refuses")
+			revoked.start().awaitUnready("was revoked")
 			revoked.crash()
 			pod.shutDown() // Only the control plane has the emergency order now.
 			vanished := newTestPod(t, p, "vanished").start().awaitReady()

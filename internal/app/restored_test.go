@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"encoding/json/v2"
+	"errors"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -222,10 +223,10 @@ func (f *fleet) backup() (copied string) {
 	return copied
 }
 
-// restore replaces the control plane's folder with the copy.
+// restore replaces the control plane's folder with the copy. Only gateways then have a newer policy, as on a new machine.
 func (f *fleet) restore(copied string) {
 	f.t.Helper()
-	if err := os.RemoveAll(f.cfg.Data); err != nil {
+	if err := errors.Join(os.RemoveAll(f.cfg.Data), os.RemoveAll(f.cfg.PoliciesFolder())); err != nil {
 		f.t.Fatal(err)
 	}
 	copyFolder(f.t, copied, f.cfg.Data)

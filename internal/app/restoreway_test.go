@@ -76,7 +76,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	r.settled()
 	r.stillRefused("an ordinary command")
 	for _, verb := range []string{"status --all", "backups adopt"} { // scheduled corrections are not reported as in force
-		says := map[string]string{"status --all": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "backups adopt": "; starts in "}[verb]
+		says := map[string]string{"status --all": "was recovered from the copy of the policy after a backup was restored, and starts in ", "backups adopt": "; starts in "}[verb]
 		if code, text := r.andon(strings.Fields(verb)...); code != 0 || strings.Count(text, says) != 1 {
 			t.Errorf("%s: %d %s", verb, code, text)
 		}
@@ -146,6 +146,9 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	}
 	f.stopAll()
 	if err := os.RemoveAll(f.cfg.Data); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(f.cfg.PoliciesFolder()); err != nil { // as on a new machine
 		t.Fatal(err)
 	}
 	if err := os.Mkdir(f.cfg.Data+".old", 0o700); err != nil { // as of a control plane without a gateway

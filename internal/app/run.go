@@ -157,7 +157,7 @@ func (a *App) printControl(out io.Writer) {
 		printRow(out, "CA certificate", "in "+a.cfg.Layout().CA()+".crt (for --ca)")
 	}
 	if a.hasRevokedTrial {
-		fmt.Fprint(out, "The API key and the operator token of andon dev no longer work. To create an API key, run: andon keys create --org ORG\n")
+		fmt.Fprint(out, "The API key and the operator token of the trial no longer work. To create an API key, run: andon keys create --org acme\n")
 	}
 }
 

@@ -165,7 +165,7 @@ var openChoices = []string{
 
 // cryptoLabels follow "andon" in texts that are hashed, signed or stored, and never printed.
 var cryptoLabels = []string{"people", "ledger key succession", "usage 1", "heard usage 1", "snapshot key", "marks v1 X", "pseudonyms v1\x00", "traits v1", "upload", "node", "join pin",
-	"retention clock"}
+	"retention clock", "sealed IDs", "transcript owners\x00"}
 
 // placeholder returns what a person would have to fill in before running a command; "" if there is
 // nothing.

@@ -133,7 +133,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evidence = evidence.New(k, c.fleet, c.registry, c.trust, c.transcripts)
 	c.transcripts.OpenSnapshot = c.evidence.OpenTranscripts
 	c.retention = retention.New(k, c.casework, c.evidence, c.requestStore)
-	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.registry, c.namedlist, c.retention, c.trust)
+	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.registry, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework, c.fleet, c.registry, c.traffic, c.usage)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.registry, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews)

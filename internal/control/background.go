@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"andon/internal/control/core"
@@ -39,6 +40,7 @@ func (c *Control) recordOnce(ctx context.Context) {
 	c.Guard.Do("requests for approval", func() { c.approvals.EndStale(ctx) })
 	c.Guard.Do("names in requests for approval", c.namedlist.ForgetNames)
 	c.Guard.Do("the file of revocations", c.reconcile.RetryRevocations)
+	c.Guard.Do("checks of tasks and queues", c.checkTasks)
 	c.Guard.Do("reminders", func() { c.alerts.Remind(ctx) })
 	if c.Cfg.Now().Before(c.RecordAfter) || !c.anythingToRecord() {
 		return
@@ -70,4 +72,18 @@ func (c *Control) record(s *state.State) []core.Draft {
 		}
 		return out
 	})
+}
+
+// checkTasks shows the tasks and the queues of alerts that make no progress, and alerts once.
+func (c *Control) checkTasks() {
+	const alarm = "an internal error keeps stopping a task of the control plane; see its server log, and report the error"
+	tasks := strings.Join(c.Guard.ListFailing(), ", ")
+	text := ""
+	if tasks != "" {
+		text = "An internal error keeps stopping these tasks of the control plane: " + tasks + ". The control plane's server log has the cause"
+	}
+	if c.SetFault(alarm, text) {
+		c.Alarm(alarm, "detail", tasks)
+	}
+	c.alerts.CheckQueues()
 }

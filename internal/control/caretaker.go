@@ -85,9 +85,9 @@ func (ct *Caretaker) Serve(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	// Both bodies are buffered, so that a slow client cannot delay Stop, and with it the next leader.
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, ops.DefaultMaxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, ct.control.findMaxBody(r, route)))
 	if err != nil {
-		ct.control.fail(w, r, api.NewProblem("invalid_json", "The request's body cannot be read, or is larger than 8 MiB."))
+		ct.control.fail(w, r, api.NewProblem("invalid_json", "The request's body cannot be read, or is too large."))
 		return true
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))

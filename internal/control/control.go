@@ -84,6 +84,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.notices.Open(); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
+	c.reconcile.RecoverPolicy(context.Background()) // Erasures follow, because the copy can be older than one of them.
 	c.reconcile.OpenErasures(context.Background())
 	if c.Cfg.Pages != nil {
 		if c.pages, err = c.Cfg.Pages(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) })); err != nil {

@@ -161,7 +161,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	}
 	cl.PlainAddress(rt)
 	r = cl.R
-	r.Body = http.MaxBytesReader(w, r.Body, rt.MaxBody)
+	r.Body = http.MaxBytesReader(w, r.Body, c.findMaxBody(r, rt.Spec))
 	began := time.Now()
 	err := c.ServeReplicated(cl, func() error {
 		err := rt.Serve(cl)
@@ -217,4 +217,12 @@ func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 	api.SetProblemHeaders(w.Header())
 	w.WriteHeader(p.Status)
 	w.Write(append(data, '\n'))
+}
+
+// findMaxBody returns the limit of a request's body. Anybody can send many requests to an open route.
+func (c *Control) findMaxBody(r *http.Request, spec *ops.Spec) int64 {
+	if spec.Open && !c.trust.HasGatewayCertificate(r) {
+		return min(spec.MaxBody, ops.MaxAnonymousBody)
+	}
+	return spec.MaxBody
 }

@@ -12,7 +12,7 @@ func (x *exchange) serveAcknowledgements(c *call, rl *ruleset.Ruleset) *wire.Pro
 	g := x.g
 	x.wr = wires.Guess(acknowledge.Path, x.r.Header.Get)
 	if rl == nil {
-		return noPolicy()
+		return x.g.noPolicy()
 	}
 	now, _ := g.clock.Span()
 	caller, p := g.identify(x.r, rl, now, &x.secret)

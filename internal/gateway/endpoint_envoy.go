@@ -101,11 +101,14 @@ func (x *exchange) filterProblem() *wire.Problem {
 // findPrivateHeaders returns the headers of a request that Envoy must not send to the provider: the caller's Andon
 // key and identity, its choice of an account, and those that would keep the gateway from reading the response.
 func (g *Gateway) findPrivateHeaders(r *http.Request) (names []string) {
-	issuesKeys, secret := g.cfg.Identity.Mode == "keys", ""
+	issuesKeys := g.cfg.Identity.Mode == "keys"
+	var secrets []string
 	if issuesKeys {
-		secret, _ = identity.FindKey(r)
+		secrets = identity.ListKeys(r)
 	}
-	hasSecret := func(value string) bool { return secret != "" && strings.Contains(value, secret) }
+	hasSecret := func(value string) bool {
+		return slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(value, secret) })
+	}
 	for name, values := range r.Header {
 		describesBody := name == "Content-Length" || name == "Content-Encoding"
 		if upstream.IsNeverForwarded(name) && !describesBody && (issuesKeys || !wires.IsKeyHeader(name)) ||

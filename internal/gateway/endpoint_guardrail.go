@@ -147,7 +147,7 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 	x.guardrail = s
 	c.caller = &identity.Caller{Org: from.Org(), Key: from.Key(), User: from.User, IsSigned: true}
 	if x.g.findServing() == nil {
-		return noPolicy()
+		return x.g.noPolicy()
 	}
 	if order.ReservedOrg(from.Org()) {
 		return &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organization",

@@ -100,7 +100,7 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 	}
 	rl := x.g.findServing()
 	if rl == nil || c.caller == nil {
-		return noPolicy()
+		return x.g.noPolicy()
 	}
 	x.w.Header()["Andon-Revision"] = rl.Header
 	x.body = check.ChatRequest()

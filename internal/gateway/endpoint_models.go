@@ -1,12 +1,20 @@
 package gateway
 
 import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
 	"slices"
 
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/modellist"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
+	"andon/internal/wire/wires"
 )
 
 // list answers a model listing with the models that this gateway serves the caller on this API.
@@ -24,6 +32,7 @@ func (x *exchange) list(c *call, rl *ruleset.Ruleset) *wire.Problem {
 	limits.API = x.wr.Name()
 	limits.Servers = x.rt.Servers
 	var names []string
+	var serving []*catalog.Model // A fallback may have another context window.
 	asked := x.catalog.Resolve(x.rt.Model)
 	for _, m := range x.catalog.Models {
 		if !x.reaches(m) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
@@ -33,29 +42,82 @@ func (x *exchange) list(c *call, rl *ruleset.Ruleset) *wire.Problem {
 			m = asked // The name may be that of a version.
 		}
 		m.Describe(&c.req)
-		if isListed(&world, effect.NewRoute(m.Facts(), limits), &t) {
+		if server, ok := findServer(&world, effect.NewRoute(m.Facts(), limits), &t); ok {
 			names = append(names, m.Name)
+			if server != m.Name {
+				m = cmp.Or(x.catalog.ByName[server], m)
+			}
+			serving = append(serving, m)
 		}
 	}
 	if x.rt.Op == wire.OpGetModel && len(names) == 0 {
 		return unknownModel(x.rt.Model)
 	}
-	x.head = x.wr.AppendModels(x.head[:0], x.rt, names)
+	x.head = x.wr.AppendModels(x.head[:0], x.rt, x.addWindows(names, serving))
 	x.w.Header()["Content-Type"] = contentJSON
 	x.w.Write(x.head)
 	x.outcome.end(resultOK)
 	return nil
 }
 
-// isListed reports whether a model would serve the trial's request if no correction were quiet.
-func isListed(world *effect.World, start effect.Route, t *effect.Trial) bool {
+// findServer returns the model that would serve the trial's request if no correction were quiet.
+func findServer(world *effect.World, start effect.Route, t *effect.Trial) (name string, ok bool) {
 	for {
 		var quiet []string
 		route := start
 		last := world.Resolve(&route, t, func(step effect.Step) { quiet = append(quiet, listQuietIDs(step.Refused)...) })
 		if len(quiet) == 0 {
-			return last.Kind == effect.Serve
+			return route.Model.Name, last.Kind == effect.Serve
 		}
 		t.Request.Excepted = slices.Concat(t.Request.Excepted, quiet)
 	}
+}
+
+// addWindows gives each name the context window of the model that serves it: the one that its provider lists, or else
+// the one from the prices file.
+func (x *exchange) addWindows(names []string, models []*catalog.Model) []wire.ListedModel {
+	start := func(work func()) { go x.g.guard.Do("fetching a provider's list of models", work) }
+	_, reachesProviders := x.provider.transport.(upstream.HTTP)
+	var fetches []<-chan struct{}
+	for _, m := range models {
+		if e := m.Endpoint; reachesProviders && x.probe == nil && e.Host != nil && listPaths[e.Wire] != "" {
+			fetches = append(fetches, e.Windows.Refresh(start, func(ctx context.Context) ([]byte, error) { return fetchModelList(ctx, e) }))
+		}
+	}
+	for _, fetched := range fetches {
+		<-fetched
+	}
+	listed := make([]wire.ListedModel, len(names))
+	for i, m := range models {
+		window := cmp.Or(m.Endpoint.Windows.Find(m.UpstreamModel), m.Catalog.Prices.FindWindow(m.Upstream, m.UpstreamModel))
+		listed[i] = wire.ListedModel{Name: names[i], Window: window}
+	}
+	return listed
+}
+
+// listPaths has the list of models of each wire that gives context windows there.
+var listPaths = map[string]string{"all": "/v1/models", "openai": "/v1/models", "anthropic": "/v1/models", "gemini": "/v1beta/models"}
+
+// pageSizes has the queries for the largest page.
+var pageSizes = map[string]string{"anthropic": "?limit=1000", "gemini": "?pageSize=1000"}
+
+func fetchModelList(ctx context.Context, e *catalog.Endpoint) ([]byte, error) {
+	req := upstream.NewOutbound()
+	defer req.Free()
+	req.Host = e.Host
+	req.Credentials = e.Credentials
+	req.Method = http.MethodGet
+	req.Path = append(e.Host.AppendPath(req.Path, listPaths[e.Wire]), pageSizes[e.Wire]...)
+	req.AddHeader("User-Agent", "andon-gateway")
+	if e.Wire == "anthropic" {
+		req.AddHeader("Anthropic-Version", "2023-06-01")
+	}
+	if e.HasKey() {
+		e.AddKey(req, e.ChooseKey(nil), cmp.Or(wires.ByName(e.Wire), wires.ByName("openai")), listPaths[e.Wire])
+	}
+	status, list, err := upstream.Fetch(ctx, upstream.HTTP{}, req, modellist.MaxBytes)
+	if err == nil && status != http.StatusOK {
+		err = fmt.Errorf("the provider has answered with the status %d", status)
+	}
+	return list, err
 }

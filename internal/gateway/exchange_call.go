@@ -75,6 +75,7 @@ type call struct {
 	waitingSince atomic.Int64                  // its age when it began to wait for its first content; 0: it does not wait
 	pausedSince  atomic.Int64                  // likewise for further content; see beginPause
 	lane         atomic.Pointer[outcomes.Lane] // nil: its silences say nothing about its model
+	hasMissed    atomic.Bool                   // checkWaits has counted its silence against its fallback.
 	hasOutage    atomic.Bool                   // Its deployment had an outage when checkWaits last found it silent.
 	move         *move                         // nil: it has not turned to a fallback
 

@@ -142,6 +142,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 			p = overloaded()
 			p.RequestID = c.id
 			p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)
+		} else if why == &answerStalled {
+			p.Title, p.Retry = "Upstream failed", true
 		} else if why == &repairedOnRetry {
 			p.Title, p.Retry = "Retry needed", true
 		} else if p.Status == http.StatusServiceUnavailable {

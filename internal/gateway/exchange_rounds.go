@@ -214,14 +214,17 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		return false
 	}
 	x.release()
-	if last := cmp.Or(why, c.why.Load()); last == &shuttingDown || last == &noRoom || x.outcome.hasResponded() {
+	if last := cmp.Or(why, c.why.Load()); last == &shuttingDown || last == &gatewayRevoked || last == &noRoom || x.outcome.hasResponded() {
 		x.cutUnanswered(c, last) // No other round can follow.
 		return false
 	}
 	if why == nil && x.job.work != nil && x.job.kind != job.Response {
 		why = c.why.Load() // the job has started at the provider, and must not be started twice
 	}
-	if why == nil && c.why.Load() == &answerLate {
+	if why == nil && c.why.Load() == &answerStalled {
+		x.countFailure(c, order.CauseFailing)
+	}
+	if why == nil && c.why.Load() == &answerLate && !x.g.wasFrozenWithin(c.measureWait()) {
 		why, fallback = &answerLate, c.model.Fallback // a second try would take as long
 		x.countFailure(c, order.CauseFailing)
 		x.restoration.noteFailure()

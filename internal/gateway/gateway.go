@@ -174,6 +174,8 @@ type Gateway struct {
 	finish      sync.Once
 
 	waiting atomic.Pointer[[]order.Waiting] // the last result of checkWaits
+
+	awakeAt, thawedAt atomic.Int64 // monotonic times; see noteAwake
 }
 
 // New checks the configuration and reads the stored state from disk. The gateway does not listen
@@ -242,7 +244,7 @@ func (g *Gateway) Ready() (bool, string) {
 	if g.draining.Load() {
 		return false, "shutting down"
 	}
-	if g.cfg.Observes() && g.current.Load() != nil { // It refuses nothing, so it needs no current policy.
+	if g.cfg.Observes() && g.current.Load() != nil && !g.agent.IsRevoked() { // It refuses nothing, so it needs no current policy.
 		return true, ""
 	}
 	return g.agent.Ready()
@@ -250,7 +252,7 @@ func (g *Gateway) Ready() (bool, string) {
 
 // findServing returns the ruleset that decides new requests, or nil while the gateway must not serve any.
 func (g *Gateway) findServing() *ruleset.Ruleset {
-	if g.agent.IsWaiting() {
+	if g.agent.IsWaiting() || g.agent.IsRevoked() {
 		return nil
 	}
 	return g.current.Load()

@@ -49,6 +49,7 @@ type Config struct {
 	Cluster *follow.Cluster // the known control planes; nil: they are read from Data
 	Logger  *slog.Logger
 
+	IsNewPod      bool                 // It has just joined, although a full disk may not say so.
 	ControlPlanes follow.ControlPlanes // their APIs, for when heartbeats fail; nil: the gateway has only the bus
 
 	Telemetry telemetry.Outputs // replaces Tracing and AccessLog; its owner closes the sinks after Stop

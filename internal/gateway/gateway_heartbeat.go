@@ -2,8 +2,10 @@ package gateway
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"andon/internal/gateway/identity"
@@ -24,6 +26,8 @@ func (e enforcer) Describe(b *order.Beat) {
 	b.Probing = g.probes.announced
 	b.Notice = g.notice()
 	b.UpstreamsDown = b.Notice != "" && b.Notice == k.DescribeUnreachable(time.Now())
+	b.HasFailingTask = len(g.guard.ListFailing()) > 0
+	b.ClockAheadSeconds = int64(g.clock.MeasureDifference() / time.Second)
 	b.HasBadKeyFile = k.DescribeKeyFiles() != ""
 	b.DeletesHeld = g.stores.holds.DescribeTrouble() != ""
 	b.Issuers = g.issuers.Describe()
@@ -83,8 +87,24 @@ func (g *Gateway) notice() string {
 	k, now := g.catalog(), time.Now()
 	logTrouble := logstream.Find(g.log).DescribeTrouble("the gateway's log")
 	issuerTrouble, _ := g.issuers.DescribeTrouble(now)
-	return words.Join(". ", g.describeOwnProblem(), issuerTrouble, k.DescribeKeyFiles(), k.DescribeUnreachable(now), k.DescribeRejections(now),
+	return words.Join(". ", g.describeFailingTasks(), g.describeOwnProblem(), g.describeClock(), issuerTrouble, k.DescribeKeyFiles(), k.DescribeUnreachable(now), k.DescribeRejections(now),
 		g.transcripts.DescribeTrouble(), g.stores.holds.DescribeTrouble(), logTrouble)
+}
+
+func (g *Gateway) describeFailingTasks() string {
+	tasks := g.guard.ListFailing()
+	if len(tasks) == 0 {
+		return ""
+	}
+	return "an internal error keeps stopping these tasks: " + strings.Join(tasks, ", ") + ". The gateway's log has the cause"
+}
+
+func (g *Gateway) describeClock() string {
+	ahead := g.clock.MeasureDifference()
+	if ahead == 0 {
+		return ""
+	}
+	return "the gateway's clock is " + words.DescribeClockDifference(ahead) + " the control plane's, so its records have other times. Correct the clock that is wrong"
 }
 
 // describeOwnProblem returns the most important problem with the gateway or its configuration.
@@ -98,11 +118,19 @@ func (g *Gateway) describeOwnProblem() string {
 	if problem := cmp.Or(words.Join(". ", escapes, k.DescribeMisconfigured()), mismatch); problem != "" {
 		return problem
 	}
-	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
+	if free, err := durable.BoundResult(g.cfg.Data, g.measureFreeDisk); err == nil && free < littleRoom {
 		return fmt.Sprintf("the gateway's disk is nearly full (%d MB free). Free up space, or policy updates may be lost when the gateway restarts", free>>20)
 	}
 	now := time.Now()
 	return cmp.Or(g.geo.Trouble(), g.anonymous.Current(now), g.wrongGuardrailKey.Current(now), g.rejectedFrames.Current(now), g.envoy.warning.Current(now))
+}
+
+func (g *Gateway) measureFreeDisk() (uint64, error) {
+	free, isKnown := durable.Free(g.cfg.Data)
+	if !isKnown {
+		return 0, errors.ErrUnsupported
+	}
+	return uint64(free), nil
 }
 
 // warn logs a warning about the sender of r and shows it in the gateway's status, at most once a minute.

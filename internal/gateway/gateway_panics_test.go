@@ -105,7 +105,7 @@ func TestAPanicInAStreamBreaksItOff(t *testing.T) {
 
 // If the decision on a running call panics, the call is ended, and the sweep continues with
 // the others.
-func TestASweepEndsWhatItCannotDecide(t *testing.T) {
+func TestAPanicInASweepEndsThatCall(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		p, s := newPlane(t), startSim(t)

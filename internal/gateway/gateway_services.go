@@ -119,6 +119,7 @@ func (g *Gateway) openAgent() error {
 		Gateway: enforcer{g},
 
 		IsPod:         g.cfg.Ephemeral() && !g.cfg.Observes(),
+		IsNewPod:      g.cfg.IsNewPod,
 		ControlPlanes: g.cfg.ControlPlanes,
 
 		ListWarnings: func(e order.Emergency) []string { return g.newEmergencyHandler().ListWarnings(e) },

@@ -244,6 +244,9 @@ func (s *sweeper) addTemplate(c *call, key lastEvents) *refusal.Template {
 	return template
 }
 
+var gatewayRevoked = reason{status: http.StatusServiceUnavailable, code: explain.CodeGatewayRevoked,
+	detail: "This gateway serves no requests, because its operator has revoked it. Send the request to another gateway."}
+
 var keyGone = reason{status: http.StatusUnauthorized, code: explain.CodeInvalidKey, detail: explain.KeyGone, isMistake: true}
 
 // decideRunning sets q to the request of a running call, and v to the verdict on its own model.
@@ -270,6 +273,9 @@ func (c *call) failsClosed() bool {
 
 // forbids returns why a call has to end, or nil.
 func (s *sweeper) forbids(c *call) *reason {
+	if s.g.agent.IsRevoked() { // No later stop could end the call.
+		return &gatewayRevoked
+	}
 	if !s.g.admits(s.rl, c.caller, s.now) {
 		return &keyGone
 	}

@@ -34,6 +34,7 @@ func (g *Gateway) watchDeadlines(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+			g.noteAwake()
 			g.deadlines.watch(g)
 		case <-waits.C:
 			g.checkWaits()

@@ -22,6 +22,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
+	"andon/internal/lib/guard/guardtest"
 	"andon/internal/lib/syncx"
 	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
@@ -256,8 +257,16 @@ func (p *plane) start(s *sim.Sim, change func(*Config)) *Gateway {
 	return g
 }
 
+// openLog returns a gateway's log. A recovered panic fails the test, unless the test's name says that it causes one.
+func (p *plane) openLog() io.Writer {
+	if strings.Contains(p.t.Name(), "Panic") {
+		return p.t.Output()
+	}
+	return guardtest.FailOnPanic(p.t, p.t.Output())
+}
+
 func (p *plane) config(s *sim.Sim) Config {
-	cfg := Config{Network: bubble.Network(p.t), Gateway: settings.Default(), Data: p.t.TempDir(), Logger: slog.New(slog.NewTextHandler(p.t.Output(), nil)),
+	cfg := Config{Network: bubble.Network(p.t), Gateway: settings.Default(), Data: p.t.TempDir(), Logger: slog.New(slog.NewTextHandler(p.openLog(), nil)),
 		Trust: order.Trust{Control: []order.PublicKey{p.signer.Public()}, Emergency: []order.PublicKey{p.emergency.Public()}}}
 	cfg.Listen, cfg.Admin, cfg.Lease = "127.0.0.1:0", "127.0.0.1:0", time.Minute
 	cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: s.URL()}}

@@ -276,7 +276,7 @@ func TestRealtimeCredentials(t *testing.T) {
 		}
 		for name, options := range map[string]func(*websocket.DialOptions){
 			"missing_api_key": key("realtime"), "invalid_api_key": key("realtime", identity.KeyProtocol+"another"),
-			"ambiguous_key": func(o *websocket.DialOptions) { o.Subprotocols = []string{identity.KeyProtocol + "another"} },
+			"ambiguous_key": func(o *websocket.DialOptions) { o.Subprotocols = []string{identity.KeyProtocol + "ak_another"} },
 		} {
 			_, resp, err := dialRealtime(t, g, "?model=sim-large", options)
 			if err == nil || resp == nil || resp.StatusCode != 401 {

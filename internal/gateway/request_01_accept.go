@@ -159,7 +159,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		return unserved
 	}
 	if rl == nil {
-		return noPolicy()
+		return x.g.noPolicy()
 	}
 	now, _ := g.clock.Span()
 	var p *wire.Problem
@@ -239,7 +239,10 @@ func (x *exchange) findRoute(path string, header func(string) string) (p *wire.P
 	return p
 }
 
-func noPolicy() *wire.Problem {
+func (g *Gateway) noPolicy() *wire.Problem {
+	if g.agent.IsRevoked() {
+		return &wire.Problem{Status: gatewayRevoked.status, Code: gatewayRevoked.code, Title: "Gateway revoked", Detail: gatewayRevoked.detail, Retry: true}
+	}
 	return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
 		Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
 }

@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/agenttool"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
@@ -48,6 +49,9 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset.Ruleset, now correction.
 	}
 	secret, ok := identity.FindKey(r)
 	if !ok {
+		secret, ok = g.findOwnKey(r, rl)
+	}
+	if !ok {
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "ambiguous_key", Title: "Ambiguous API key",
 			Detail: "The request contains several different API keys. Send only one, in Authorization, x-api-key, api-key, x-goog-api-key, the WebSocket subprotocols or the query string."}
 	}
@@ -76,6 +80,18 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset.Ruleset, now correction.
 	}
 	*key = secret
 	return c, nil
+}
+
+// findOwnKey returns the only one of a request's credentials that is Andon's. A client may also send a provider's key
+// that is left in its environment, which goes nowhere.
+func (g *Gateway) findOwnKey(r *http.Request, rl *ruleset.Ruleset) (secret string, ok bool) {
+	own := slicesx.Filter(identity.ListKeys(r), func(secret string) bool {
+		return strings.HasPrefix(secret, order.KeyPrefix) || rl.Keys.Find(secret) != nil || g.issuers.IsToken(secret)
+	})
+	if len(own) != 1 {
+		return "", false
+	}
+	return own[0], true
 }
 
 func badKey(detail string) *wire.Problem {

@@ -250,7 +250,7 @@ func (l *limitStage) retriesWithSmallerMaximum(status int, body []byte) bool {
 	}
 	retry := &capRetry{model: x.call.model, tokens: smallBound}
 	switch named := upstream.FindNamedCap(message, sent); {
-	case mentions("context"):
+	case mentions("context"), mentions("tokens + "): // The limit is for the prompt and the response together.
 		retry.tokens = 0
 	case status != http.StatusBadRequest && status != http.StatusUnprocessableEntity || mentions("budget"):
 		// The numbers are those of a quota, or of the budget for reasoning.

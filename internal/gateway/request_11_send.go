@@ -20,6 +20,8 @@ import (
 var (
 	answerLate = reason{status: http.StatusGatewayTimeout, code: explain.CodeTimeout,
 		detail: "The provider accepted the request but did not respond in time."}
+	answerStalled = reason{status: http.StatusGatewayTimeout, code: explain.CodeStalled,
+		detail: "The provider has stopped making progress, and a fallback now serves this model's requests. Send the request again."}
 	answerUnreadable = reason{status: http.StatusBadGateway, code: "upstream_unreadable",
 		detail: "The provider's response was withheld, because it is not valid for this API and the active content filters cannot check it."}
 )
@@ -225,7 +227,7 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 		return x.answerFailure(c, x.redirected(c, resp))
 	}
 	x.clearMisconfigured(c, resp)
-	if answered(resp) && x.r.Method == http.MethodPost { // Some providers list their models without checking the key.
+	if answered(resp) && x.r.Method == http.MethodPost && !x.webPage(resp) { // Some providers list their models without checking the key.
 		x.noteKeyAccepted(c)
 	}
 	if x.job.detached {

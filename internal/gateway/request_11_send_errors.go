@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"net/http"
@@ -37,6 +38,8 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 		detail = "The provider does not allow this gateway's own account to use the model (status 403). Ask the gateway's operator to grant that permission."
 		wrong := "denies this gateway's account the permission " + string(predictPermission.Find(body)) + ", which is part of the role roles/aiplatform.user"
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
+	case x.deniesOnlyThisRequest(c, resp, body):
+		return nil
 	case c.model.Endpoint.Credentials != nil && upstream.RejectsKey(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		wrong := "rejects this gateway's cloud credentials"
@@ -72,6 +75,42 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	}
 	x.tally.unused = true
 	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail}
+}
+
+// deniesOnlyThisRequest reports whether a response with the status 403 may be about what the caller has sent, as that
+// of a firewall is. It is about the gateway's key only if other callers get it too, or if that key has never worked.
+func (x *exchange) deniesOnlyThisRequest(c *call, resp *http.Response, body []byte) bool {
+	m := c.model
+	if resp.StatusCode != http.StatusForbidden || !upstream.RejectsKey(resp.StatusCode, body) || x.isSafetyBlock(body) {
+		return false
+	}
+	if x.probe != nil || upstream.SaysSignatureIsInvalid(resp) || upstream.SaysExpired(resp, body) {
+		return false
+	}
+	isCallersVersion := m.Root != nil && !m.IsConfiguredID(m.UpstreamModel)
+	if isCallersVersion && (m.Endpoint.Denials.HasServed() || bytes.Contains(body, []byte("model"))) || x.env.HasProviderKey {
+		return true
+	}
+	caller := x.findCaller()
+	sender := caller[0] + 3*caller[1] // They are equal for a caller who has only a user ID.
+	isPage := x.webPage(resp)
+	if !isPage { // A firewall judges prompts, and one application can send the same prompt for all its users.
+		sender ^= x.hashEndUser()
+	}
+	isCommon := m.Endpoint.Denials.NoteDenied(m.UpstreamModel, sender, time.Now())
+	return !isCommon && (m.Endpoint.Denials.HasServed() || isPage)
+}
+
+// explainBlockingPage replaces the web page with which a provider's firewall has denied a request, because SDKs would
+// show its markup.
+func (a *plainAnswer) explainBlockingPage() {
+	x := a.x
+	if a.resp.StatusCode != http.StatusForbidden || !a.whole || !x.webPage(a.resp) || x.g.cfg.Observes() {
+		return
+	}
+	a.resp.Header["Content-Type"] = contentJSON
+	a.body = x.wr.AppendError(nil, &wire.Problem{Status: http.StatusForbidden, Code: "blocked_by_provider", Title: "Request blocked", RequestID: x.id,
+		Detail: "The provider has blocked this request with a web page, as a firewall does if a prompt looks like an attack, such as SQL. Change the request, and send it again."})
 }
 
 // isDeniedToTest reports whether the provider forbids one of Andon's own requests, such as a chat with an embedding

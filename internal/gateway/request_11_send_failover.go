@@ -27,6 +27,9 @@ type failoverAttempt struct {
 	original func()            // sends that model's error; nil: the model was skipped
 	off      bool              // the fallback could not serve the request, so no model is skipped any more
 
+	// rejection sends the error with which the same model at the fallback has rejected a request that had skipped its model.
+	rejection func()
+
 	sentOriginal bool // original has run
 }
 
@@ -77,6 +80,9 @@ func (x *exchange) skipFailedModel(c *call) bool {
 		f.trial = t
 		return false
 	}
+	if t.IsFallbackHanging() {
+		return false
+	}
 	x.signals.noteFailedModel(c)
 	f.ended, f.next, f.moved = failoverReasons[cause], c.model.Fallback, true
 	return true
@@ -114,6 +120,11 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 	}
 	f := cmp.Or(x.failover, new(failoverAttempt))
 	switch movesOn := x.countFailure(c, cause); {
+	case f.off && movesOn && f.rejection != nil: // The caller can repair its request for the fallback, but not this failure.
+		f.ended, f.next = failoverReasons[cause], ""
+		f.original = f.rejection
+		f.moved = true
+		return true
 	case f.off || !x.canRepeat(c) || !movesOn && !f.moved:
 		return false
 	case movesOn:
@@ -135,25 +146,31 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 		}
 		c.move.isRejected = isRejected
 	}
-	if !f.moved {
-		m := c.model
-		headers, kind, failure := x.outcome.headers, x.outcome.fault, x.outcome.failure
-		detail := x.outcome.detail
-		output := x.outcome.output
-		f.original = func() {
-			c.model = m
-			m.Describe(&c.req)
-			x.outcome.beginAttempt(headers)
-			x.outcome.fault = kind
-			x.outcome.detail = detail
-			x.outcome.output = output
-			x.outcome.failure = failure
-			x.outcome.counted = true
-			send()
-		}
+	switch {
+	case !f.moved:
+		f.original = x.saveError(c, send)
+	case isRejected && c.asked.FallsBackToSameVersion():
+		f.rejection = x.saveError(c, send)
 	}
 	x.failover, f.moved = f, true
 	return true
+}
+
+// saveError returns a function that ends the request with the error of the current attempt, which send sends.
+func (x *exchange) saveError(c *call, send func()) func() {
+	m := c.model
+	saved := x.outcome
+	return func() {
+		c.model = m
+		m.Describe(&c.req)
+		x.outcome.beginAttempt(saved.headers)
+		x.outcome.fault = saved.fault
+		x.outcome.detail = saved.detail
+		x.outcome.output = saved.output
+		x.outcome.failure = saved.failure
+		x.outcome.counted = true
+		send()
+	}
 }
 
 func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.model.CanFailOver() }
@@ -212,8 +229,17 @@ func (x *exchange) findSource() failover.Source {
 	source := x.findCaller()
 	if !x.outcome.hasResponded() {
 		source[2] = x.hashShape()
+		source[3] = x.hashEndUser()
 	}
 	return source
+}
+
+// hashEndUser returns a hash of the users whom the request names, or 0 if it names none.
+func (x *exchange) hashEndUser() uint64 {
+	if len(x.call.req.Users) == 0 {
+		return 0
+	}
+	return failover.Hash(0, x.call.req.Users...)
 }
 
 // hashForm returns a hash of the choices that can make a provider say that it does not have a model: the path, the API

@@ -55,6 +55,9 @@ func (x *exchange) noteAnswer(c *call) {
 // countResponse counts an attempt that has ended or failed, and that no fallback has taken over. Each attempt counts once.
 func (x *exchange) countResponse(c *call) {
 	o := &x.outcome
+	if f := x.failover; f != nil && f.moved && o.result == resultOK && o.fault == fault.None {
+		c.asked.Tracker().NoteFallbackSuccess()
+	}
 	t := x.findCountingTracker(c)
 	if t == nil || o.counted {
 		return
@@ -164,8 +167,10 @@ func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
 		cause = order.CauseFailing
 	}
 	x.outcome.counted = true
-	// SDKs retry the first model's error, but not a fallback's rejection of an option.
-	keepsFirstError := kind == fault.Invalid && x.failoverCode() == explain.CodeFailing
+	// SDKs retry the first model's error, but not a fallback's rejection of an option. If the fallback is the same
+	// model, the caller must hear of its mistake instead, because agents repair their requests.
+	keepsFirstError := kind == fault.Invalid && x.failoverCode() == explain.CodeFailing &&
+		(x.failover.original == nil || !c.asked.FallsBackToSameVersion() || a.resp.StatusCode == http.StatusForbidden)
 	if cause == "" && !kind.IsFailure() && !keepsFirstError && a.resp.StatusCode != http.StatusUnauthorized {
 		return false
 	}
@@ -276,7 +281,7 @@ func (r *relay) readOpening() *failover.Opening {
 	if interval := x.g.cfg.KeepAlive; interval > 0 && !x.hasEarlyKeepAlives() {
 		within = min(within, interval)
 	}
-	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within, x.tryCoverResponse)
+	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within, x.tryCoverOpening)
 	r.conn = opening
 	return opening
 }

@@ -4,6 +4,7 @@ import "andon/internal/gateway/upstream"
 
 // noteKeyAccepted records that the provider has served the current attempt.
 func (x *exchange) noteKeyAccepted(c *call) {
+	c.model.Endpoint.Denials.NoteServed(c.model.UpstreamModel)
 	if x.provider.key.NoteAccepted() {
 		x.g.log.Info("the provider now accepts the upstream's new API key", "upstream", c.model.Upstream)
 		x.g.agent.Announce()

@@ -3,6 +3,7 @@ package gateway
 import (
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"andon/internal/gateway/catalog"
@@ -24,6 +25,7 @@ type movedClaude struct {
 	isRewritten bool           // The request has a new body, and new headers for its options.
 	address     claude.Address // if the seller changes
 	began       time.Time
+	converted   *convertedStream // nil unless the response is a stream of another seller
 }
 
 // isConverted reports whether the attempt goes to another seller than the caller's. It is false for nil.
@@ -105,7 +107,8 @@ func (m *movedClaude) convertHead(body upstream.Body, resp *http.Response, reque
 		return body
 	}
 	if stream := claude.ConvertHead(m.to.Seller, m.from, resp, requestID); stream != nil {
-		return &convertedStream{Body: body, stream: stream, began: m.began}
+		m.converted = &convertedStream{Body: body, stream: stream, began: m.began}
+		return m.converted
 	}
 	return body
 }
@@ -118,14 +121,28 @@ func (m *movedClaude) convertWhole(resp *http.Response, body []byte) []byte {
 	return m.options.ConvertBody(m.to.Seller, m.from, resp, body)
 }
 
-// convertedStream is a provider's stream in another seller's form. After Wait, Read can still block until an event is whole.
+// convertedStream is a provider's stream in another seller's form. Read returns no bytes until an event is
+// whole, so that its caller can claim room for what has arrived.
 type convertedStream struct {
 	upstream.Body
 	stream *claude.Stream
 	began  time.Time
 
+	claimed atomic.Int64 // the bytes of the budget that it needs; another goroutine may read the stream's opening
+
 	ready []byte // converted events that Read has not returned yet
 	err   error  // with which the stream ends after ready
+}
+
+// conversionCopies is how often an event is in memory while it is converted.
+const conversionCopies = 2
+
+// measureBuffers returns the memory that the conversion of a stream needs. It is 0 for nil.
+func (m *movedClaude) measureBuffers() int {
+	if m == nil || m.converted == nil {
+		return 0
+	}
+	return int(m.converted.claimed.Load())
 }
 
 // Buffered implements upstream.Body.
@@ -141,8 +158,9 @@ func (s *convertedStream) Wait() error {
 
 // Read implements upstream.Body.
 func (s *convertedStream) Read(p []byte) (int, error) {
-	for len(s.ready) == 0 && s.err == nil && len(p) > 0 {
+	if len(s.ready) == 0 && s.err == nil && len(p) > 0 {
 		s.convertNext(p)
+		s.claimed.Store(int64(conversionCopies*s.stream.MeasureHeld() + cap(s.ready)))
 	}
 	n := copy(p, s.ready)
 	s.ready = s.ready[n:]
@@ -150,6 +168,7 @@ func (s *convertedStream) Read(p []byte) (int, error) {
 		return n, nil
 	}
 	s.ready = nil // An idle stream keeps no buffer.
+	s.claimed.Store(int64(conversionCopies * s.stream.MeasureHeld()))
 	return n, s.err
 }
 

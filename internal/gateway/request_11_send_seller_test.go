@@ -4,8 +4,12 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"io"
+	"net/http"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx"
@@ -239,11 +243,11 @@ func TestSellerFailover_AStopOfTheModelCoversAllSellers(t *testing.T) {
 	})
 }
 
-func TestSellerFailover_AMissingFeatureGivesTheOriginalError(t *testing.T) {
+func TestSellerFailover_AMissingFeatureIsNamedToTheCaller(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		k := startSellerChain(t, nil, atAnthropic, atBedrock)
-		if a := k.ask(t, false, "hello", `,"speed":"fast"`); a.status != 529 || len(k.sims[1].Requests()) == 0 {
+		if a := k.ask(t, false, "hello", `,"speed":"fast"`); a.status != 400 || !strings.Contains(a.body, "speed") {
 			t.Errorf("got %d %s", a.status, a.body)
 		}
 	})
@@ -260,6 +264,50 @@ func TestSellerFailover_ACallersKeyStaysWithItsSeller(t *testing.T) {
 		got := k.sims[1].Requests()
 		if len(got) != 1 || strings.Contains(fmt.Sprint(got[0].Header), "anthropic-key") {
 			t.Errorf("the other seller got %v", got)
+		}
+	})
+}
+
+func TestSellers_ACallerHearsOfAMistakeThatItCanRepair(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		k := startSellerChain(t, nil, atAnthropic, atBedrock)
+		expectRejection := func(when string) {
+			k.sims[1].Fail(sim.AllModels, sim.Failure{Status: 400, Body: `{"message":"prompt is too long"}`})
+			defer k.sims[1].Recover(sim.AllModels)
+			if a := k.ask(t, false, "hello", ""); a.status != 400 || !strings.Contains(a.body, "prompt is too long") {
+				t.Errorf("%s: got %d %s", when, a.status, a.body)
+			}
+		}
+		expectRejection("after an error")
+		for range 30 {
+			k.ask(t, false, "hello", "")
+		}
+		expectRejection("while requests skip the model")
+	})
+}
+
+func TestSellers_AConvertedStreamIsWithinTheBudget(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		const unfinished = 12 << 20
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "text/event-stream")
+			io.WriteString(w, "event: content_block_delta\ndata: "+`{"type":"content_block_delta","delta":{"type":"text_delta","text":"a"}}`+"\n\n")
+			io.WriteString(w, "data: "+strings.Repeat("x", unfinished))
+			w.(http.Flusher).Flush()
+			time.Sleep(time.Minute)
+		})
+		k := startSellerChain(t, func(c *Config) {
+			c.Upstreams[1].BaseURL = pr.URL
+			c.MaxBuffered = 512 << 20
+		}, atAnthropic, atVertex)
+		var caller sync.WaitGroup
+		defer caller.Wait()
+		caller.Go(func() { k.ask(t, true, "hi", "") })
+		time.Sleep(time.Second)
+		if used := k.g.budget.Stats().Used; used < unfinished {
+			t.Errorf("an unfinished event of %d bytes takes %d of the budget", unfinished, used)
 		}
 	})
 }

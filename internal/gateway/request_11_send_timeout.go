@@ -43,7 +43,7 @@ func (r *relay) awaitContent() bool {
 	if x.provider.timer == nil || !x.runsModel() || x.rt.Answers || x.job.detached {
 		return true
 	}
-	opening := failover.AwaitContent(r.conn, x.wr, x.rt, len(x.body), x.tryCoverResponse)
+	opening := failover.AwaitContent(r.conn, x.wr, x.rt, len(x.body), x.tryCoverOpening)
 	r.conn = opening
 	x.provider.stopResponseTimer()
 	if opening.Flooded {

@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/wire/fault"
 	"andon/order"
 )
 
 // This file measures how long a provider makes no progress, before its first content (a wait) and after it (a pause).
-// It reports the requests that have been silent for long, and ends none of them. Only the control plane knows how long
-// a model usually takes at all gateways, so it decides whether that counts against the model.
+// It reports the requests that have been silent for long. Only the control plane knows how long a model usually takes
+// at all gateways, so it decides whether that counts against the model. Only a failover ends such requests.
 
 const (
 	// waitStep is how often running calls are looked at, and how exactly their waits are reported.
@@ -21,6 +22,12 @@ const (
 
 	// longestWait ends the reports of a request, because outages are judged by the last ten minutes.
 	longestWait = 10 * time.Minute
+
+	// unreadPause is how much waiting may add up before events are parsed to see whether they have content.
+	unreadPause = time.Second
+
+	// minFreeze is the gap between two rounds of watchDeadlines that shows that the gateway itself was not running.
+	minFreeze = 3 * time.Second
 )
 
 // beginContentWait notes that the request now waits for its provider. A job or a session may be silent for long.
@@ -49,18 +56,21 @@ func (x *exchange) endContentWait(c *call) {
 	}
 }
 
-// noteProgress notes what an event gives the caller. Once a stream has had output, only pings are told from the rest.
+// noteProgress notes what an event gives the caller. Only content is progress. Once a stream has had output, it parses
+// about one event per second.
 func (r *relay) noteProgress(event []byte) {
 	x := r.x
-	if r.pause > 0 && !fault.IsFiller(event) {
-		x.provider.longestPause = max(x.provider.longestPause, r.pause)
-		r.pause = 0
-	}
-	if x.outcome.output == fault.OutputPresent {
+	hadOutput := x.outcome.output == fault.OutputPresent
+	if hadOutput && r.pause < unreadPause {
 		return
 	}
 	data, _ := r.framer.Data(event, x.scratch[:0])
 	if !fault.HasContent(event, data) {
+		return
+	}
+	x.provider.longestPause = max(x.provider.longestPause, r.pause)
+	r.pause = 0
+	if hadOutput {
 		return
 	}
 	if r.c.isWaiting() {
@@ -110,17 +120,60 @@ func (c *call) measureSince(age int64) time.Duration {
 // an outage, and stores them for heartbeats, which must not wait for the locks of the registry.
 func (g *Gateway) checkWaits() {
 	counts := map[order.Waiting]int64{}
+	var stalled []waker
 	g.live.all(func(c *call) {
 		silence := c.measureSilence()
-		if silence < outcomes.MinWait || c.state.Load() != running {
+		if silence < outcomes.MinStall || c.state.Load() != running || g.wasFrozenWithin(silence) {
+			return
+		}
+		if c.move != nil && c.lane.Load() == &ordinaryLane && !c.hasMissed.Swap(true) {
+			c.asked.Tracker().NoteFallbackMiss()
+		}
+		if silence < outcomes.MinWait {
 			return
 		}
 		c.hasOutage.Store(g.agent.HasOutage(c.nameConfiguredModel()))
 		if c.lane.Load() != nil && silence <= longestWait {
 			counts[c.describeWait(silence)]++
 		}
+		if c.hasOutage.Load() && c.lane.Load() == &ordinaryLane && g.isFailedOver(c) {
+			if w, ok := c.mark(cut, &answerStalled); ok {
+				stalled = append(stalled, w)
+			}
+		}
 	})
+	wakeAll(stalled)
 	g.waiting.Store(new(groupWaiting(counts)))
+}
+
+// isFailedOver reports whether an operator or this gateway has moved new requests away from a running call's model.
+func (g *Gateway) isFailedOver(c *call) bool {
+	if t := c.model.Tracker(); t.Cause() != "" && t.CoversEveryone() && !t.IsFallbackHanging() {
+		return true
+	}
+	request := *c.asSent()
+	request.Live = false
+	now, _ := g.clock.Span()
+	var verdict correction.Verdict
+	g.current.Load().Policy.Decide(&request, now, &verdict)
+	return effect.IsFailover(verdict.Refused)
+}
+
+// noteAwake records that the gateway is running, and whether it has just been frozen, for example with its machine.
+func (g *Gateway) noteAwake() {
+	mono := g.clock.Mono()
+	if last := g.awakeAt.Load(); last != 0 && mono-last > int64(minFreeze) {
+		g.thawedAt.Store(mono)
+	}
+	g.awakeAt.Store(max(mono, 1))
+}
+
+// wasFrozenWithin reports whether the gateway itself has paused during a wait, which then says nothing about the provider.
+func (g *Gateway) wasFrozenWithin(wait time.Duration) bool {
+	mono := g.clock.Mono()
+	awakeAt := g.awakeAt.Load()
+	thawedAt := g.thawedAt.Load()
+	return awakeAt != 0 && mono-awakeAt > int64(minFreeze) || thawedAt != 0 && mono-thawedAt < int64(wait)
 }
 
 func (c *call) describeWait(silence time.Duration) order.Waiting {

@@ -56,6 +56,11 @@ func (x *exchange) coverResponse(size int) bool {
 	return true
 }
 
+// tryCoverOpening is tryCoverResponse for the first events of a stream, which are read ahead.
+func (x *exchange) tryCoverOpening(size int) bool {
+	return x.tryCoverResponse(size + x.provider.claude.measureBuffers())
+}
+
 // resizeBuffer replaces x.buf by a buffer of this size that begins with the same bytes.
 func (x *exchange) resizeBuffer(size int) {
 	resized := make([]byte, size)
@@ -95,7 +100,7 @@ func (a *plainAnswer) growBuffer(limit int) bool {
 // coverBuffers fits the claim to a stream whose read buffer has this size. It returns what coverResponse returns.
 func (r *relay) coverBuffers(size int) bool {
 	x := r.x
-	total := size + cap(x.scratch)
+	total := size + cap(x.scratch) + x.provider.claude.measureBuffers()
 	if opening, ok := r.conn.(*failover.Opening); ok {
 		total += len(opening.Held())
 	}

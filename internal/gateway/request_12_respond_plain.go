@@ -61,6 +61,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	if a.whole {
 		a.body = x.provider.claude.convertWhole(resp, a.body)
 	}
+	a.explainBlockingPage()
 	if a.whole || !answered(resp) {
 		x.judgeResponse(resp.StatusCode, first(resp.Header["X-Amzn-Errortype"]), a.body)
 	}

@@ -79,18 +79,19 @@ type relay struct {
 	resp    *http.Response
 	flusher http.Flusher
 
-	framer   wire.Framer // its state where the bytes that were read end
-	stands   wire.Framer // its state where the caller's copy of the stream ends
-	held     int         // bytes of an incomplete event at the start of x.buf
-	limit    tokenLimit
-	metered  bool // a correction counts the tokens
-	tallied  bool // tokens are counted
-	calls    bool // tool calls are counted, too
-	filtered bool // events reach the caller through x.answer.out
-	sent     bool // an event has gone out
-	known    bool // the model of an answer that is fetched again was checked
+	framer     wire.Framer // its state where the bytes that were read end
+	stands     wire.Framer // its state where the caller's copy of the stream ends
+	held       int         // bytes of an incomplete event at the start of x.buf
+	limit      tokenLimit
+	metered    bool // a correction counts the tokens
+	tallied    bool // tokens are counted
+	calls      bool // tool calls are counted, too
+	filtered   bool // events reach the caller through x.answer.out
+	sent       bool // an event has gone out
+	hasSentAll bool // so has every event that the provider has sent
+	known      bool // the model of an answer that is fetched again was checked
 
-	pause time.Duration // for which it has waited for the provider since the last event that was no ping
+	pause time.Duration // for which it has waited for the provider since noteProgress last found content
 
 	hasCheckedPin bool
 
@@ -150,6 +151,7 @@ func (r *relay) run() bool {
 			return r.refuse(&noRoom, "")
 		case err == nil && c.state.Load() == running:
 		case err == io.EOF && c.state.CompareAndSwap(running, done):
+			r.conn.Release()
 			return r.complete()
 		default:
 			return r.broken(err)
@@ -243,6 +245,7 @@ func (r *relay) frame(size int) (ready, end int, why *reason, corrupt error) {
 // it belongs to a sieve.Run, and nil otherwise.
 func (r *relay) observe(event, text, runData []byte) bool {
 	x := r.x
+	r.hasSentAll = false
 	r.readNames(event, text, runData != nil)
 	if x.restoration.checked {
 		r.checkModel() // Even the first event can have content, which a stage must not judge if it is withheld.
@@ -398,7 +401,9 @@ func (r *relay) pass(events []byte) bool {
 		defer x.yieldWhileWriting(c)()
 	}
 	openai.Follow(x.rt, &c.stands, events, first)
-	if _, err := x.w.Write(events); err != nil {
+	_, err := x.w.Write(events)
+	r.hasSentAll = err == nil
+	if err != nil {
 		c.depart()
 	}
 	r.flusher.Flush()

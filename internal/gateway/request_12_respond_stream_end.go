@@ -18,7 +18,6 @@ const afterEnd = 50 * time.Millisecond
 func (r *relay) complete() bool {
 	x := r.x
 	r.c.stopKeepAlives()
-	r.conn.Release()
 	x.job.over()
 	if x.tally.usage.Output > 0 {
 		const eventsWithoutText = 3 // At most so many begin and end each choice.
@@ -86,6 +85,11 @@ func (r *relay) broken(err error) bool {
 		x.outcome.end(resultProviderFailed)
 		x.g.log.Warn("the upstream closed the connection in the middle of a stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		panic(http.ErrAbortHandler)
+	case r.hasSentAll && wire.IsFinalEvent(x.lastEvent) && c.state.CompareAndSwap(gone, done):
+		// SDKs disconnect at the final event, often before the provider has ended the body.
+		conn.Close()
+		r.held = 0
+		return r.complete()
 	case c.state.Load() == gone:
 		r.awaitUsage(err)
 		conn.Close()

@@ -163,7 +163,7 @@ func TestHostileBodiesAreRefusedAndNothingIsSent(t *testing.T) {
 			{"account route", "/v1/vector_stores", `{}`, nil, 403, "account_route"},
 			{"upgrade", "/v1/realtime?model=sim-large", good, nil, 404, "unknown_route"},
 			{"unknown model", "/v1/chat/completions", chat("sim-huge", "x"), nil, 404, "model_not_found"},
-			{"two keys", "/v1/chat/completions", good, []string{"X-Api-Key", "another"}, 401, "ambiguous_key"},
+			{"two keys", "/v1/chat/completions", good, []string{"X-Api-Key", "ak_another"}, 401, "ambiguous_key"},
 			{"no key", "/v1/chat/completions", good, []string{"Authorization", ""}, 401, "missing_api_key"},
 			{"wrong key", "/v1/chat/completions", good, []string{"Authorization", "Bearer ak_wrong"}, 401, "invalid_api_key"},
 		} {

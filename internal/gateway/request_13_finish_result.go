@@ -97,10 +97,12 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 func (x *exchange) decideResult(c *call) outcomes.Result {
 	o := &x.outcome
 	isMissing := o.fault == fault.NotFound || o.fault == fault.Withdrawn
-	hasWaitedLong := hasLasted(c.measureWait(), outcomes.MinWait)
+	hasWaitedLong := hasLasted(c.measureWait(), outcomes.MinWait) && !x.g.wasFrozenWithin(c.measureWait())
 	switch {
 	case o.code == shuttingDown.code && hasWaitedLong: // The shutdown has only ended the wait.
 		return outcomes.Waiting
+	case o.code == answerStalled.code:
+		return outcomes.Failed
 	case o.isRefusal(), o.result == resultRejected, o.result == resultCut:
 		return outcomes.Refused
 	case o.isRejectedByProvider(), isMissing && x.classifyFailure(c) == signaltype.FaultRequest:
@@ -126,7 +128,7 @@ func (x *exchange) findTrouble(c *call) outcomes.Trouble {
 	switch {
 	case (o.result == resultOK || hasEndedQuietly) && x.isEmpty():
 		return outcomes.Empty
-	case c.lane.Load() == nil:
+	case c.lane.Load() == nil, !hasEndedQuietly && !hasBeenEnded, x.g.wasFrozenWithin(c.measureSilence()):
 	case hasEndedQuietly && hasLasted(c.measureSilence(), outcomes.MinStall):
 		return outcomes.Stalled
 	case hasBeenEnded && hasLasted(c.measureSilence(), outcomes.MinWait): // Ending a request does not undo its stall.

@@ -83,6 +83,9 @@ type Response = openapi.Answer
 // DefaultMaxBody limits the body of a request, in bytes.
 const DefaultMaxBody = 8 << 20
 
+// MaxAnonymousBody limits the body of a request that needs no token, unless a gateway has sent it.
+const MaxAnonymousBody = 512 << 10
+
 // declared has all operations by their IDs.
 var declared = map[string]*Spec{}
 

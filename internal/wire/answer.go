@@ -2,6 +2,7 @@ package wire
 
 import (
 	"cmp"
+	"strconv"
 
 	"andon/internal/wire/scan"
 )
@@ -48,23 +49,41 @@ func (t *ErrorTypes) For(status int) string {
 	return cmp.Or(t.ByStatus[status], t.Client)
 }
 
+// ListedModel is a model in a list for callers.
+type ListedModel struct {
+	Name   string
+	Window int64 // its context window in tokens; 0 if that is unknown
+}
+
+// AppendWindow appends a member with the context window under each of the names, if the window is known.
+func (m ListedModel) AppendWindow(dst []byte, names ...string) []byte {
+	if m.Window == 0 {
+		return dst
+	}
+	for _, name := range names {
+		dst = AppendString(append(dst, ','), name)
+		dst = strconv.AppendInt(append(dst, ':'), m.Window, 10)
+	}
+	return dst
+}
+
 // AppendModels appends the models between a prefix and a suffix, or for OpGetModel only the first model.
-func AppendModels(dst []byte, rt Route, names []string, prefix, suffix string, appendModel func(dst []byte, name string) []byte) []byte {
+func AppendModels(dst []byte, rt Route, models []ListedModel, prefix, suffix string, appendModel func([]byte, ListedModel) []byte) []byte {
 	if rt.Op == OpGetModel {
-		return AppendJoined(dst, names[:min(len(names), 1)], appendModel)
+		return AppendJoined(dst, models[:min(len(models), 1)], appendModel)
 	}
 	dst = append(dst, prefix...)
-	dst = AppendJoined(dst, names, appendModel)
+	dst = AppendJoined(dst, models, appendModel)
 	return append(dst, suffix...)
 }
 
-// AppendJoined appends an item for each name, separated by commas.
-func AppendJoined(dst []byte, names []string, appendItem func(dst []byte, name string) []byte) []byte {
-	for i, name := range names {
+// AppendJoined appends items, separated by commas.
+func AppendJoined[T any](dst []byte, items []T, appendItem func([]byte, T) []byte) []byte {
+	for i, item := range items {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendItem(dst, name)
+		dst = appendItem(dst, item)
 	}
 	return dst
 }

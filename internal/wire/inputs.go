@@ -127,6 +127,8 @@ func (r *PieceReader) body(depth int) {
 			r.MarkSpeaker(from, BySystem)
 		case "content", "suffix", "prediction":
 			r.ReadPart(ch.Group, func() bool { r.input(ch, false); return true })
+		case "safeguards": // Claude Code repeats the working folder here, so a filter must be able to redact it as in the system prompt.
+			r.Walk(PieceOther, Channel{}, 0)
 		case "chat_template_kwargs", "documents", "extra_body":
 			r.Walk(PieceOther, Channel{}, Fixed|Every)
 		case "model", "user", "safety_identifier", "prompt_cache_key", "previous_response_id", "previous_interaction_id", "user_profile_id", "fallback_credit_token",

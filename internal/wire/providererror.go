@@ -26,7 +26,8 @@ var (
 	providerFaultCodes = []string{"server", "internal", "overloaded", "unavailable", "ratelimit", "quota", "timeout", "modelnotfound", "apikey"}
 	callersFaultCodes  = []string{"invalid", "badrequest", "validation", "contextlength", "contextsize", "contextwindow", "toolarge", "toolong", "toosmall",
 		"unsupported", "conflict", "filenotfound"}
-	safetyBlockCodes = []string{"policyviolation", "contentfilter", "moderation", "datainspectionfailed"}
+	safetyBlockCodes = []string{"policyviolation", "contentfilter", "moderation", "datainspectionfailed",
+		"sensitiveword", "sensitivecontent", "contentpolicy", "contentblocked", "contentviolation", "prohibitedcontent"}
 )
 
 // callersMistakes are whole codes, in the same form, whose parts do not show that the caller has caused the error.
@@ -182,4 +183,17 @@ func EndsEarly(last []byte) bool {
 	}
 	return has(`"delta"`) || has(`"finish_reason"`) || has(`"candidates"`) || has(`"content_block_`) || has(`"done":false`) ||
 		has(`"contentBlockIndex"`)
+}
+
+// IsFinalEvent reports whether clients stop reading a stream at this event, without waiting for the end of the body.
+func IsFinalEvent(event []byte) bool {
+	firstLine, _, _ := bytes.Cut(event, []byte("\n"))
+	field, value, _ := bytes.Cut(firstLine, []byte(":"))
+	switch name := string(bytes.TrimSpace(value)); string(field) {
+	case "data":
+		return name == "[DONE]"
+	case "event":
+		return name == "message_stop" || name == "response.completed" || name == "response.incomplete"
+	}
+	return bytes.Contains(event, []byte(`"done":true`)) // Ollama
 }

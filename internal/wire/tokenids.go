@@ -17,7 +17,7 @@ func (r *PieceReader) ReadTokenIDs(name []byte) bool {
 	if r.S.Kind() != '[' {
 		return false
 	}
-	elements := bytes.TrimLeft(r.S.Rest()[1:], " \t\r\n")
+	elements := bytes.TrimLeft(r.S.Rest()[1:], " \t\r\n[") // There can be a list for each choice.
 	if len(elements) == 0 || elements[0] < '0' || elements[0] > '9' {
 		return false
 	}

@@ -162,9 +162,8 @@ type Wire interface {
 	// the provider has refused for safety, or has failed.
 	Trouble(rt Route, data []byte) Trouble
 
-	// AppendModels appends the wire's model list for the given names, or for OpGetModel the
-	// single object for names[0].
-	AppendModels(dst []byte, rt Route, names []string) []byte
+	// AppendModels appends the wire's model list, or for OpGetModel the single object for the first model.
+	AppendModels(dst []byte, rt Route, models []ListedModel) []byte
 
 	Texts // reads the texts in answers and requests
 }

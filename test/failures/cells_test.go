@@ -27,6 +27,7 @@ var columns = []column{
 		"Normal service":                   (*world).expectNormalService,
 		"What `on_stale` says":             (*world).expectStaleService,
 		"Status 403 in the filter's scope": (*world).expectFilterRefusals,
+		"Status 503 from that gateway":     (*world).expectRevokedRefusals,
 	}},
 	{"To stop a model", map[string]func(*world){
 		"`andon stop`":                     func(w *world) { w.stop(targetModel, 0) },
@@ -41,11 +42,14 @@ var columns = []column{
 		"Page `alarm:cannot_write`, and heartbeats stop": expectAlert(alert{page: "alarm:cannot_write", stopsHeartbeats: true}),
 		"Page for a case":   expectAlert(alert{page: "case:t-1"}),
 		"Message `alarm`":   expectAlert(alert{event: "alarm", mentions: "ClickHouse"}),
+		"Message `revoked`": expectAlert(alert{event: "revoked", mentions: "was revoked"}),
 		"Message `gateway`": expectAlert(alert{event: "gateway", mentions: "policy update"}),
 	}},
 	{"A restarted gateway", map[string]func(*world){
 		"Serves":             func(w *world) { w.expectRestart(served) },
 		"Follows `on_stale`": func(w *world) { w.expectRestart(stale) },
+		"Waits for its disk": (*world).expectRestartWaits,
+		"Still refuses":      (*world).expectRestartRefuses,
 	}},
 	{"A new gateway", map[string]func(*world){
 		"Serves":             func(w *world) { w.expectStart(served, w.launchGateway()) },
@@ -187,6 +191,31 @@ func (w *world) listProblems() (problems []message) {
 func (w *world) expectRestart(forStrictModel result) {
 	w.restartGateways()
 	w.expectStart(forStrictModel, w.listGateways()...)
+}
+
+// expectRestartWaits is for a failure of the first gateway's disk.
+func (w *world) expectRestartWaits() {
+	w.restartGateways()
+	gateways := w.listGateways()
+	w.expectStart(served, gateways[1:]...)
+	if w.checkHealth(gateways[0], "/readyz") == http.StatusOK {
+		w.t.Error("the gateway is ready without having read its policy")
+	}
+}
+
+func (w *world) expectRevokedRefusals() {
+	w.expectNormalService()
+	ready := w.checkHealth(w.revoked, "/readyz")
+	got := w.sendRequest(w.revoked, heldModel, w.apiKeys[0])
+	if ready != http.StatusServiceUnavailable || got.status != http.StatusServiceUnavailable {
+		w.t.Errorf("the revoked gateway answers /readyz with %d, and a request with %+v", ready, got)
+	}
+}
+
+func (w *world) expectRestartRefuses() {
+	w.restartRevoked()
+	time.Sleep(w.quietPeriod)
+	w.expectRevokedRefusals()
 }
 
 // expectStart checks that gateways become ready, and enforce all stops from their first request on.

@@ -13,21 +13,24 @@ const pageFile = "../../docs/handbook/when-andon-fails.md"
 
 // The rows, by the text of their first cell.
 const (
-	controlDown     = "All control planes are down"
-	busDown         = "Your NATS cluster is down"
-	databaseDown    = "PostgreSQL is down"
-	clickHouseDown  = "ClickHouse is down"
-	classifierDown  = "A classifier is down"
-	controlDiskFull = "The control plane's disk is full"
-	gatewayDiskFull = "A gateway's disk is full"
-	logBlocked      = "Nothing reads the log"
-	clockSetBack    = "The control plane's clock is set back"
+	controlDown      = "All control planes are down"
+	busDown          = "Your NATS cluster is down"
+	databaseDown     = "PostgreSQL is down"
+	clickHouseDown   = "ClickHouse is down"
+	classifierDown   = "A classifier is down"
+	controlDiskFull  = "The control plane's disk is full"
+	gatewayDiskFull  = "A gateway's disk is full"
+	gatewayDiskHangs = "A gateway's disk hangs"
+	gatewayRevoked   = "A gateway's credential is revoked"
+	clocksDiffer     = "The gateways' clocks are ten minutes behind"
+	logBlocked       = "Nothing reads the log"
+	clockSetBack     = "The control plane's clock is set back"
 )
 
 // The rows that each of the two tests has to cause.
 var (
-	virtualRows = []string{controlDown, busDown, clickHouseDown, classifierDown, clockSetBack}
-	processRows = []string{databaseDown, controlDiskFull, gatewayDiskFull, logBlocked}
+	virtualRows = []string{controlDown, busDown, clickHouseDown, classifierDown, clockSetBack, clocksDiffer, gatewayRevoked}
+	processRows = []string{databaseDown, controlDiskFull, gatewayDiskFull, gatewayDiskHangs, logBlocked}
 )
 
 // row has the cells of one failure by their headings, without the targets of links.

@@ -34,10 +34,11 @@ func TestFailures_WithRealProcesses(t *testing.T) {
 		t.Fatalf("cannot build the program: %v\n%s", err, output)
 	}
 	causes := map[string]func(*testing.T, string) (*world, func()){
-		databaseDown:    stopDatabase,
-		controlDiskFull: fillControlDisk,
-		gatewayDiskFull: fillGatewayDisk,
-		logBlocked:      blockLog,
+		databaseDown:     stopDatabase,
+		controlDiskFull:  fillControlDisk,
+		gatewayDiskFull:  fillGatewayDisk,
+		gatewayDiskHangs: hangGatewayDisk,
+		logBlocked:       blockLog,
 	}
 	for _, failure := range processRows {
 		t.Run(failure, func(t *testing.T) {
@@ -63,8 +64,29 @@ func fillControlDisk(t *testing.T, program string) (w *world, repair func()) {
 
 func fillGatewayDisk(t *testing.T, program string) (w *world, repair func()) {
 	w, in := startProcesses(t, program, "")
-	in.gateways[0].setDiskFull(t, true)
-	return w, func() { in.gateways[0].setDiskFull(t, false) }
+	setAll := func(isFull bool) {
+		in.haveFullDisks = isFull
+		for _, p := range in.gateways {
+			p.setDiskFull(t, isFull)
+		}
+	}
+	setAll(true)
+	return w, func() { setAll(false) }
+}
+
+// hangGatewayDisk replaces the file of recent policy updates by a named pipe, which nobody can open alone.
+func hangGatewayDisk(t *testing.T, program string) (w *world, repair func()) {
+	w, in := startProcesses(t, program, "")
+	path := filepath.Join(in.gateways[0].dir, "data", "gateway", "gateway-1", "tail.log")
+	failOnError(t, os.Remove(path))
+	failOnError(t, unix.Mkfifo(path, 0o600))
+	w.expectExit(0, "keys", "create", "--org", "acme") // The stop is then not the first update that has to wait.
+	return w, func() {
+		pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+		failOnError(t, err)
+		failOnError(t, os.Remove(path))
+		failOnError(t, pipe.Close())
+	}
 }
 
 func blockLog(t *testing.T, program string) (w *world, repair func()) {
@@ -84,6 +106,8 @@ type processes struct {
 	log        *logPipe
 	control    *process
 	gateways   []*process
+
+	haveFullDisks bool // also those of new gateways
 }
 
 // process is one andon serve with its folder.
@@ -177,7 +201,7 @@ func (in *processes) restartGateways() {
 }
 
 func (in *processes) startProcess(part, config string, variables ...string) *process {
-	p := &process{part: part, dir: in.t.TempDir(), variables: variables}
+	p := &process{part: part, dir: in.t.TempDir(), variables: variables, isDiskFull: in.haveFullDisks}
 	failOnError(in.t, os.WriteFile(filepath.Join(p.dir, "andon.yaml"), []byte("data: data\n"+config), 0o600))
 	in.run(p)
 	in.t.Cleanup(func() { p.stop(in.t, syscall.SIGKILL) })

@@ -22,6 +22,8 @@ func TestFailures_InVirtualTime(t *testing.T) {
 		clickHouseDown: stopClickHouse,
 		classifierDown: stopClassifier,
 		clockSetBack:   setClockBack,
+		clocksDiffer:   setClocksApart,
+		gatewayRevoked: revokeGateway,
 	}
 	for _, failure := range virtualRows {
 		t.Run(failure, func(t *testing.T) {
@@ -106,8 +108,35 @@ func setClockBack(t *testing.T) (w *world, repair func()) {
 	}
 }
 
+// setClocksApart moves the control plane's clock, because all gateways share the test's.
+func setClocksApart(t *testing.T) (w *world, repair func()) {
+	w, in := startInMemory(t, "", "")
+	in.StopControl()
+	in.StartControl(10 * time.Minute)
+	return w, func() {}
+}
+
+func revokeGateway(t *testing.T) (w *world, repair func()) {
+	w, in := startInMemory(t, "", "")
+	name := in.AddGateway()
+	w.installation = inMemory{Installation: in, revoked: name}
+	w.revoked = locateGateway(name)
+	w.restartRevoked = func() {
+		bubble.Hosts(t).Cut(name, apptest.ControlHost)
+		in.RestartGateway(name)
+	}
+	w.expectExit(0, "gateways", "revoke", name, "--reason", "a test")
+	return w, func() {
+		in.RemoveGateway(name)
+		w.expectExit(0, "gateways", "delete", name)
+	}
+}
+
 // inMemory is an installation in virtual time.
-type inMemory struct{ *apptest.Installation }
+type inMemory struct {
+	*apptest.Installation
+	revoked string // the name of a gateway, or ""
+}
 
 // startInMemory starts an installation with further lines in the sections gateway and control of its andon.yaml.
 func startInMemory(t *testing.T, gatewaySettings, controlSettings string) (*world, *apptest.Installation) {
@@ -117,14 +146,16 @@ func startInMemory(t *testing.T, gatewaySettings, controlSettings string) (*worl
 	config := w.describeGateways(apptest.ProviderURL) + gatewaySettings
 	config += "control:\n  alerts: [{name: monitor, kind: heartbeat, url: 'http://" + monitor + "'}]\n" + controlSettings
 	in := apptest.Start(t, apptest.Options{Gateways: 2, Config: config})
-	w.installation = inMemory{in}
+	w.installation = inMemory{Installation: in}
 	w.webhook = in.Alerts
 	w.pager = in.Pager
 	w.prepare()
 	return w, in
 }
 
-func (in inMemory) listGateways() []gateway { return slicesx.Map(in.ListGateways(), locateGateway) }
+func (in inMemory) listGateways() []gateway {
+	return slicesx.Map(slicesx.Filter(in.ListGateways(), func(name string) bool { return name != in.revoked }), locateGateway)
+}
 
 func (in inMemory) launchGateway() gateway { return locateGateway(in.LaunchGateway()) }
 

@@ -60,6 +60,9 @@ type world struct {
 	emergencyKey string // the file
 	apiKeys      []string
 	stopped      []string // the models that no ready gateway may serve
+
+	revoked        gateway // listGateways leaves it out
+	restartRevoked func()  // while it cannot reach the control plane
 }
 
 // describeGateways creates the emergency key, and returns the section gateway of andon.yaml.

@@ -158,7 +158,11 @@ func TestLegalHold_SuspendsExpiryAtGateways(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Minute)
-		expectTexts(t, fmt.Sprintf("%s", in.Alerts.Taken()), "deleted records under a legal hold")
+		var alerts strings.Builder
+		for _, alert := range in.Alerts.Taken() {
+			alerts.Write(alert.Payload)
+		}
+		expectTexts(t, alerts.String(), "deleted records under a legal hold")
 	})
 }
 

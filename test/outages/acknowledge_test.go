@@ -2,6 +2,7 @@ package outages
 
 import (
 	"encoding/json/v2"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -96,4 +97,20 @@ func TestUpstream_AdoptedPagesFollowTheirOwnModels(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestBurst_AnAcknowledgmentSilencesNoChat(t *testing.T) {
+	play(t, threeAtEast, func(t *testing.T, w *world) {
+		for i := range 10 {
+			w.run(fmt.Sprintf("signals send Report-%d --type report.customer --source desk-%[1]d --severity SEV-3", i))
+		}
+		time.Sleep(8 * time.Second)
+		w.run("cases assess t-1 looking")
+		time.Sleep(70 * time.Second)
+		w.run("signals send Severe --type report.customer --source late --severity SEV-1")
+		time.Sleep(70 * time.Second)
+		if !hasGot(w.Chat, "summarizes") || !hasGot(w.Chat, "SEV-1") {
+			t.Error("the chat lacks the summary or the severe alert")
+		}
+	})
 }

@@ -24,6 +24,7 @@ var rules = []struct {
 	{2, "harmful advice", checkAdviceDoesNoHarm},
 	{2, "untold failing fallback", checkFailingFallbacksAreTold},
 	{2, "untold failing automatic fallback", checkAutomaticFallbacksAreTold},
+	{2, "useless automatic failover", checkHangingFallbacksAreAvoided},
 	{2, "unused deployment", checkWorkingDeploymentsAreUsed},
 	{3, "false verdict", checkVerdicts},
 	{3, "false recovery", checkRecoveries},

@@ -48,6 +48,7 @@ type caller struct {
 	options    string // These are further members of the body, each after a comma.
 	directive  string // It goes into the prompt, for the simulator.
 	quirk      string // It says why the caller's requests are not served even by a healthy model. Most callers have none.
+	sharesKey  bool   // Despite its quirk, it uses an ordinary API key.
 
 	startsAt time.Duration
 	interval time.Duration // This is the average time between two requests.
@@ -55,8 +56,13 @@ type caller struct {
 	seed     uint64        // It chooses the exact times.
 }
 
-// nameKey names the caller's API key. A caller with a quirk has its own.
-func (c *caller) nameKey() string { return fmt.Sprint(c.org, " ", c.key, " ", c.quirk) }
+// nameKey names the caller's API key. A caller with a quirk usually has its own.
+func (c *caller) nameKey() string {
+	if c.sharesKey {
+		return fmt.Sprint(c.org, " ", c.key, " ")
+	}
+	return fmt.Sprint(c.org, " ", c.key, " ", c.quirk)
+}
 
 // chooseTraffic adds the callers. A route in use usually gets about 36 requests a minute.
 func (s *scenario) chooseTraffic(d dice) {
@@ -96,10 +102,13 @@ func (s *scenario) chooseTraffic(d dice) {
 		s.features = append(s.features, "traffic: one caller's mistakes")
 		s.callers = append(s.callers, makeMistaken(d, pickOne(d, ordinary...)))
 	}
+	if s.hasBlockedUser {
+		s.callers = append(s.callers, s.makeBlockedUser(d))
+	}
 	for i := range s.callers {
 		s.callers[i].seed = d.Uint64()
 	}
-	if s.world.findDeployment(mainModel).onFailing && d.rollPercent(60) {
+	if s.world.findDeployment(mainModel).onFailing && (s.needsBusy || d.rollPercent(60)) {
 		s.makeBusy(mainModel)
 	}
 }

@@ -13,13 +13,15 @@ import (
 
 // scenario is everything that a seed chooses.
 type scenario struct {
-	world     world
-	callers   []caller
-	events    []event // They are in the order of their times.
-	trouble   string
-	troubleAt time.Duration
-	needsFlex bool     // The trouble affects only the flex tier, so someone must use it.
-	features  []string // They name the other choices, for the summary of a run.
+	world          world
+	callers        []caller
+	events         []event // They are in the order of their times.
+	trouble        string
+	troubleAt      time.Duration
+	needsFlex      bool     // The trouble affects only the flex tier, so someone must use it.
+	hasBlockedUser bool     // One end user of an ordinary application sends prompts that the provider fails.
+	needsBusy      bool     // Each gateway must see enough failures to skip the main model.
+	features       []string // They name the other choices, for the summary of a run.
 }
 
 // event is something that happens to the installation or to its providers.
@@ -53,6 +55,9 @@ var troubles = []trouble{
 // chooseSetting returns the kind of world that a seed has, with its troubles. The seed itself decides that and not its
 // dice, so that a new kind changes only the seeds that get it.
 func chooseSetting(seed uint64) (choose func(dice) world, possible []trouble) {
+	if slices.Contains([]uint64{8, 10, 11}, seed%18) {
+		return chooseWorld, compoundTroubles
+	}
 	switch seed % 9 {
 	case 0:
 		return chooseAccountWorld, accountTroubles

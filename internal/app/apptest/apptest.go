@@ -31,6 +31,7 @@ import (
 	"andon/internal/app"
 	"andon/internal/cli"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/guard/guardtest"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
 	"andon/internal/sim"
@@ -107,7 +108,7 @@ type Installation struct {
 // Start starts an installation, and returns when the balancer uses all its gateways.
 func Start(t *testing.T, options Options) *Installation {
 	t.Helper()
-	in := &Installation{t: t, log: cmp.Or(options.Log, t.Output()), configFile: filepath.Join(t.TempDir(), "andon.yaml")}
+	in := &Installation{t: t, log: guardtest.FailOnPanic(t, cmp.Or(options.Log, t.Output())), configFile: filepath.Join(t.TempDir(), "andon.yaml")}
 	in.failOnError(os.WriteFile(in.configFile, []byte(cmp.Or(options.Config, DefaultConfig)), 0o600))
 	in.Provider = in.startProvider(ProviderHost)
 	in.Providers = map[string]*sim.Sim{ProviderHost: in.Provider}

@@ -130,7 +130,8 @@ type Control struct {
 	RequirePasskey bool `yaml:"require_passkey"`
 	// A file outside the data folder that records which data was erased, but not its content, so that restoring an
 	// older backup does not bring the data back. The default is the data folder's path followed by `.erasures`. A
-	// file next to it, ending in `.revocations`, does the same for revoked access.
+	// file next to it, ending in `.revocations`, does the same for revoked access, and a folder ending in `.policies`
+	// for corrections and API keys.
 	Erasures string `yaml:"erasures"`
 	// The networks of proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` headers the control plane trusts. Set
 	// it if you use a reverse proxy. By default, no proxy is trusted.

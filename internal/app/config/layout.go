@@ -27,6 +27,11 @@ func (c *Config) ErasuresFile() string {
 	return dir + ".erasures"
 }
 
+// PoliciesFolder returns the folder beside that file with a copy of the latest policy.
+func (c *Config) PoliciesFolder() string {
+	return strings.TrimSuffix(c.ErasuresFile(), ".erasures") + ".policies"
+}
+
 // RevocationsFile returns the file beside that one which remembers what access has ended.
 func (c *Config) RevocationsFile() string {
 	return strings.TrimSuffix(c.ErasuresFile(), ".erasures") + ".revocations"

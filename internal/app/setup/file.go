@@ -163,6 +163,9 @@ func upstreamFields(u *settings.Upstream) []field {
 			out = append(out, field{f.key, quote(f.value)})
 		}
 	}
+	if u.InferenceGeo != "" {
+		out = append(out, field{"inference_geo", scalar(u.InferenceGeo)})
+	}
 	if u.ChatOnly {
 		out = append(out, field{"chat_only", "true"})
 	}

@@ -167,6 +167,9 @@ func (c *conversion) addUpstream(d *deployment) string {
 	p, host := d.provider, parseAddress(d.address.text)
 	u := settings.Upstream{Wire: d.wire(), BaseURL: cmp.Or(c.useVariable(d.address.variable), d.address.text),
 		Key: c.useVariable(c.keyVariable(d)), AnswerWithin: d.timeout}
+	if u.Wire == "anthropic" {
+		u.InferenceGeo = c.resolve(d.params.Get("inference_geo")).text
+	}
 	if !isProviderAddress(d.address) {
 		u.Server = p.server
 	}
@@ -184,7 +187,7 @@ func (c *conversion) addUpstream(d *deployment) string {
 		name += "-compatible"
 	}
 	for i, have := range c.out.Upstreams {
-		if have.BaseURL == u.BaseURL && have.Key == u.Key && have.Wire == u.Wire && have.AnswerWithin == u.AnswerWithin {
+		if have.BaseURL == u.BaseURL && have.Key == u.Key && have.Wire == u.Wire && have.AnswerWithin == u.AnswerWithin && have.InferenceGeo == u.InferenceGeo {
 			c.out.Upstreams[i].Server = cmp.Or(have.Server, u.Server)
 			return have.Name
 		}

@@ -55,6 +55,8 @@ var settingKinds = []struct {
 		"Content is no longer checked or masked. See andon filter --help"},
 	{regexp.MustCompile(`budget|[._](rpm|[io]?tpm|rpd|tpd)|parallel_requests|rate_limit|_size_mb|params\.max_(\w+_)?tokens`), lostProtection,
 		"This limit no longer applies. See andon limit --help and andon clamp --help"},
+	{regexp.MustCompile(`params\.(extra_body|provider|store):|zdr|data_collection|retention|residency|_geo:|params\.\w*(region|location)`), lostProtection,
+		"Andon does not send this to the provider, so any rule in it about where prompts go, or how long they are kept, is lost. Set such rules in the provider's account"},
 	{regexp.MustCompile(`master_key`), lostProtection, "This key no longer works. Give callers their own: andon keys create --org acme"},
 	{regexp.MustCompile(`database_url|store_model_in_db`), lostProtection,
 		"The keys, teams, budgets, guardrails and models in LiteLLM's database are not imported"},

@@ -216,3 +216,24 @@ general_settings: {allowed_ips: [192.0.2.1], max_budget: 5, database_url: "postg
 	}
 	load(t, f.String(), "OPENAI_API_KEY")
 }
+
+func TestImport_KeepsOrNamesRulesAboutPrivacy(t *testing.T) {
+	t.Parallel()
+	f := mustImport(t, `
+model_list:
+  - {model_name: private, litellm_params: {model: openrouter/z-ai/glm-5.3, extra_body: {provider: {zdr: true}}}}
+  - {model_name: us, litellm_params: {model: anthropic/claude-sonnet-5, api_base: "http://claude:8000", inference_geo: us}}
+  - {model_name: anywhere, litellm_params: {model: anthropic/claude-haiku-5, api_base: "http://claude:8000"}}
+`, nil)
+	notes := f.Notes
+	if lost := notes[1]; !strings.HasPrefix(lost, "LOST PROTECTIONS") || !strings.Contains(lost, "extra_body") || strings.Contains(strings.Join(notes, ""), "inference_geo") {
+		t.Errorf("the notes are %q", notes)
+	}
+	geos := map[string]string{}
+	for _, u := range f.Upstreams {
+		geos[u.Name] = u.InferenceGeo
+	}
+	if geos[f.Models[1].Upstream] != "us" || geos[f.Models[2].Upstream] != "" {
+		t.Errorf("the upstreams have the geographies %v", geos)
+	}
+}

@@ -190,7 +190,9 @@ func (c *command) printRestored(conf *config.Config, m *backupInfo, old *oldGate
 	if len(old.others) > 0 {
 		c.Printf("Skipped the data of another Andon installation in %s. To use its gateway policies anyway, pass the folder with --gateways.\n", strings.Join(old.others, ", "))
 	}
-	if len(old.taken) == 0 {
+	if copies, _ := os.ReadDir(conf.PoliciesFolder()); len(copies) > 0 { // Without the folder, there are none.
+		c.Printf("Andon will apply later corrections and API key revocations again from %s.\n", conf.PoliciesFolder())
+	} else if len(old.taken) == 0 {
 		c.PrintWarning("No gateway data on this machine is newer than the backup. Corrections made after %s are missing, and API keys revoked since then work again, unless gateways on other machines have those changes.", at)
 		which := "If you still have the old data folder"
 		if searched := earlier(conf.Data); gateways == "" && len(searched) > 0 {
@@ -202,7 +204,7 @@ func (c *command) printRestored(conf *config.Config, m *backupInfo, old *oldGate
 	if os.Geteuid() == 0 {
 		c.PrintWarning("The restored files belong to root. If Andon runs as another user, change their owner: chown -R USER: %s", conf.Data)
 	}
-	c.Printf("Start Andon, and then review the corrections that it recovers from gateways.\n")
+	c.Printf("Start Andon, and then review the corrections that it recovers.\n")
 	c.PrintNext(term.ShowStatus.With())
 }
 

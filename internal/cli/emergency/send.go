@@ -190,7 +190,7 @@ func (c *command) printSendResult(r *sendResult) {
 			c.Printf("  %s %s\n", term.Warning, term.Prose(w))
 		}
 		if !r.Kept {
-			c.Printf("  %s The gateway could not save the emergency order to disk, and will lose it at a restart. Send the order again.\n", term.Warning)
+			c.Printf("  %s The gateway could not save the emergency order to disk, and will lose it at a restart. Repair its disk, and send the order again.\n", term.Warning)
 		}
 	}
 }

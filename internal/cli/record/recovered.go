@@ -189,9 +189,9 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		c.Printf("No changes recovered after a backup restore are left to review.\n")
 		return nil
 	}
-	rows := [][]string{{"ID", "CHANGE", "GATEWAY", "RECOVERED"}}
+	rows := [][]string{{"ID", "CHANGE", "SOURCE", "RECOVERED"}}
 	for _, r := range l.Recovered {
-		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, words.Until(r.At, c.Now())})
+		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), api.NameRecoverySource(r.Gateway), words.Until(r.At, c.Now())})
 	}
 	if len(l.Recovered) > 0 {
 		term.Table(c.Stdout, rows)

@@ -16,8 +16,8 @@ func (c *command) revokeCmd() *cobra.Command {
 		Use: "revoke NAME --reason TEXT", Short: "Revoke a gateway's credential so that it gets no more updates", Args: term.Exactly(1),
 		Long: `Disconnect a lost or compromised gateway by revoking its credential and its unused join tokens.
 
-This does not shut the gateway down. It keeps serving requests under its last policy. Once its
-lease expires, each model follows its on_stale setting.`,
+The gateway refuses all requests as soon as it learns of this. One that cannot reach a control plane
+follows each model's on_stale setting, so shut it down too.`,
 		Example: `  andon gateways revoke gw-2 --reason "the machine was lost"`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.revokeGateway(cmd, args[0], reason) },
 	}
@@ -36,7 +36,7 @@ func (c *command) revokeGateway(cmd *cobra.Command, name, reason string) error {
 			return nil
 		}
 		c.Printf("Revoked credential %s of gateway %s. The gateway gets no more policy updates until it joins again with a new token.\n", cr.ID, cr.Gateway)
-		c.PrintWarning("The gateway keeps serving requests under its last policy. Once its lease expires, each model follows its on_stale setting.")
+		c.PrintWarning("The gateway refuses all requests as soon as it learns of this. If it cannot reach a control plane, it may keep serving, so shut it down.")
 		c.PrintUndo(words.CreateJoinToken.With("--gateway", cr.Gateway))
 		return nil
 	})

@@ -65,6 +65,9 @@ func (c *command) printModels(l *api.ModelList) error {
 		if m.Pinned != "" {
 			c.Printf("Callers of %s get %s, because a pin is active.\n", term.Tidy(m.Name), term.Tidy(m.Pinned))
 		}
+		if len(m.Defaults) > 0 {
+			c.Printf("Gateways serve different default versions of %s: %s. Give them the same configuration.\n", term.Tidy(m.Name), term.Tidy(words.And(m.Defaults)))
+		}
 		c.printServed(&m)
 		if m.Outage != nil {
 			c.Printf("%s.\n", m.Outage.Says)

@@ -42,6 +42,7 @@ type Config struct {
 	Evidence    bool   // snapshots of evidence are taken; it needs Store
 	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
 	Revocations string // file outside of the data folder that lists what access has ended; "": none
+	Policies    string // folder outside of the data folder for a copy of the latest policy; "": none
 	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
 	LastBackup func() time.Time // returns when the data folder was last backed up; nil or zero: that is not known

@@ -93,6 +93,7 @@ const (
 	TroubleRefused   = "refused"    // it could not follow an order
 	TroubleAhead     = "ahead"      // it has orders that are not in this ledger
 	TroubleDuplicate = "twins"      // two processes use the same gateway name
+	TroubleTask      = "task"       // an internal error keeps stopping one of its tasks
 	TroubleKeyFile   = "key_file"   // it uses an earlier provider key than that in a key_file
 	TroubleIssuer    = "issuer"     // it cannot get the keys of a token issuer
 	TroubleHold      = "legal_hold" // it lacks the disk space for the records under a legal hold

@@ -112,6 +112,8 @@ func (b GatewayBody) Text() string {
 		return who + " has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane"
 	case TroubleSilent:
 		return who + " has stopped reporting, so it may be serving requests without the latest corrections. Reconnect it, or make sure that it is shut down and delete it from the list of gateways"
+	case TroubleTask:
+		return who + " has a task that an internal error keeps stopping. See the gateway's log, and report the error"
 	case TroubleKeyFile:
 		return who + " uses an earlier API key for a provider, because the key_file is unusable or the provider rejects its key. Repair the file before a gateway restarts or the earlier key is revoked"
 	case TroubleHold:

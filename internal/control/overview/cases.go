@@ -256,7 +256,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			Kind:   problem.Restored.Name,
 			ID:     r.ID,
 			Yours:  m.may(ops.AdoptRecovered.Spec),
-			Says:   "Change " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
+			Says:   "Change " + r.ID + " was recovered from " + api.NameRecoverySource(r.Gateway) + " after a backup was restored, and " + now + ": " + r.Says,
 			Action: words.Adopt.On(r.ID),
 			Route:  ops.AdoptRecovered.Spec.RequestLine(r.ID),
 		}
@@ -265,7 +265,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			t.OrRoute = ops.DropRecovered.Spec.RequestLine(r.ID)
 		}
 		if r.Ended {
-			t.Says = "Correction " + r.ID + " " + now + " again because a backup was restored, although gateway " + r.Gateway + " reports that it had ended: " + r.Says
+			t.Says = "Correction " + r.ID + " " + now + " again because a backup was restored, although " + api.NameRecoverySource(r.Gateway) + " reports that it had ended: " + r.Says
 		}
 		if r.Approval != "" {
 			t.Says += ". Ending the correction is waiting for approval request " + r.Approval

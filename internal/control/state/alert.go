@@ -105,7 +105,7 @@ var alertEvents = []declared{
 var troubleWords = map[string]string{
 	entry.TroubleRefused: "rejected policy update", entry.TroubleAhead: "newer policy than the control plane", entry.TroubleDuplicate: "duplicate gateway name",
 	entry.TroubleSilent: "stopped reporting", entry.TroubleCrashing: "repeated crashes", entry.TroubleKeyFile: "unusable provider key",
-	entry.TroubleIssuer: "unreachable token issuer", entry.TroubleHold: "deleted records under a legal hold",
+	entry.TroubleTask: "repeated internal errors", entry.TroubleIssuer: "unreachable token issuer", entry.TroubleHold: "deleted records under a legal hold",
 }
 
 // HasTrouble reports whether a gateway has an open problem. about is a value of entry.GatewayBody.About.

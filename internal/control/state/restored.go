@@ -54,7 +54,7 @@ var backupEvents = []declared{
 		},
 		About: func(b entry.RecoveredBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.RecoveredBody) string {
-			return fmt.Sprintf("gateway %s had policy revision %d, which was missing from the audit log, so %s, %s, %s and %s were recovered from it", b.Gateway, b.Revision,
+			return fmt.Sprintf("%s had policy revision %d, which was missing from the audit log, so %s, %s, %s and %s were recovered from it", api.NameRecoverySource(b.Gateway), b.Revision,
 				words.Plural(int64(len(b.Corrections)), "correction"), words.Plural(int64(len(b.Lists)), "list"), words.Plural(int64(len(b.Keys)), "key"), words.Plural(int64(len(b.Revoked)), "revoked key"))
 		}},
 	&Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
@@ -151,7 +151,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 	}
 	r.Taken[order.Position{Revision: b.Revision, Head: b.Head}] = b.IssuedAt
 	r.Newer = true
-	reason := fmt.Sprintf("recovered from gateway %s (policy revision %d), because it was missing from the audit log", b.Gateway, b.Revision)
+	reason := fmt.Sprintf("recovered from %s (policy revision %d), because it was missing from the audit log", api.NameRecoverySource(b.Gateway), b.Revision)
 	found := func(i api.Recovered) {
 		i.Gateway, i.Revision, i.At = b.Gateway, b.Revision, e.At.UTC()
 		r.AsOf[i.Kind+" "+cmp.Or(i.Name, i.ID)] = b.IssuedAt

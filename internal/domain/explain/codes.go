@@ -12,10 +12,12 @@ const (
 	CodeInvalidKey        = "invalid_api_key"
 	CodeStale             = "andon_stale"
 	CodeShuttingDown      = "andon_shutting_down"
+	CodeGatewayRevoked    = "andon_gateway_revoked"
 	CodeOverloaded        = "andon_overloaded"
 	CodeRepaired          = "conversation_repaired"
 	CodeHolderUnavailable = "conversation_unavailable"
 	CodeTimeout           = "upstream_timeout"
+	CodeStalled           = "upstream_stalled"
 	CodeWithdrawn         = "upstream_withdrawn"
 	CodeFailing           = "upstream_failing"
 )
@@ -27,12 +29,14 @@ var descriptions = map[string]string{
 	CodeInvalidKey: KeyGone + " The error code was " + CodeInvalidKey + ".",
 	CodeStale: "The request failed with error " + CodeStale + ", because the gateway had lost contact with its control plane. " +
 		"See the model's on_stale setting.",
-	CodeShuttingDown: "The gateway shut down before the request was complete. See gateway.drain_timeout.",
-	CodeOverloaded:   "The gateway had no memory left for the request or its response. See gateway.max_buffered.",
+	CodeShuttingDown:   "The gateway shut down before the request was complete. See gateway.drain_timeout.",
+	CodeGatewayRevoked: "An operator had revoked the gateway's credential.",
+	CodeOverloaded:     "The gateway had no memory left for the request or its response. See gateway.max_buffered.",
 	CodeRepaired: "The provider rejected the signed reasoning of earlier turns. " +
 		"This endpoint cannot resend a request, so the client was told to retry.",
 	CodeHolderUnavailable: "The conversation is stored with another model, which could not serve the request.",
 	CodeTimeout:           "The provider did not respond in time. See the upstream's answer_within setting.",
+	CodeStalled:           "The provider had stopped making progress, so a failover ended the request.",
 	CodeWithdrawn:         "The provider has withdrawn the requested model.",
 	CodeFailing:           "The provider of the requested model was failing.",
 

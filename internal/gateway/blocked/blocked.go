@@ -9,10 +9,12 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"andon/internal/domain/monitoring/likeness"
+	"andon/internal/lib/durable"
 	"andon/internal/lib/store"
 )
 
@@ -53,23 +55,27 @@ func (s *Store) Keep(digests []string) {
 	if s.prompts.Swap(&next) != nil && maps.Equal(old, next) {
 		return
 	}
-	files, _ := s.Files.List("") // What stays behind is deleted with the next change or restart.
-	for _, f := range files {
-		if next[f.Name] == nil {
-			_ = s.Files.Remove(f.Name)
+	_ = durable.Bound(string(s.Files), func() error { // What stays behind is deleted with the next change or restart.
+		files, err := s.Files.List("")
+		for _, f := range files {
+			if s.all()[f.Name] == nil {
+				_ = s.Files.Remove(f.Name)
+			}
 		}
-	}
+		return err
+	})
 }
 
 func (s *Store) load(ctx context.Context, digest string, p *Prompt) error {
-	data, _ := s.Files.Read(digest) // A missing or damaged file is fetched again.
+	path := filepath.Join(string(s.Files), digest)
+	data, _ := durable.BoundResult(path, func() ([]byte, error) { return s.Files.Read(digest) }) // A missing or damaged file is fetched again.
 	m := likeness.NewMatcher(data, digest)
 	if m == nil {
 		data, err := s.Fetch(ctx, digest)
 		if m = likeness.NewMatcher(data, digest); m == nil {
 			return cmp.Or(err, errors.New("the control plane does not have it"))
 		}
-		if err := s.Files.Write(digest, data); err != nil {
+		if err := durable.Bound(path, func() error { return s.Files.Write(digest, data) }); err != nil {
 			s.Log.Error("cannot store the fingerprint of a filter, so the gateway has to fetch it again after a restart", "error", err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"andon/internal/gateway/modellist"
 	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
@@ -32,7 +33,9 @@ type Endpoint struct {
 	PassesAccount bool                 // callers may use the routes that go to the provider's account, and not to a model
 	OwnAccount    *Model               // gets the requests that name no model
 	Hash          sealedid.Upstream    // names it in sealed IDs
-	Unreachable   warning.Recent       // set if the last attempt to connect to it has failed
+	Denials       upstream.Denials
+	Windows       modellist.Windows // of the models that it lists
+	Unreachable   warning.Recent    // set if the last attempt to connect to it has failed
 
 	key         *providerKey // nil: it has no API key
 	authorities *x509.CertPool

@@ -85,7 +85,7 @@ func (r *RestartCheck) Check(k *Catalog, policy *correction.Policy) string {
 	}
 	next.Escapes, r.notice = k.findEscapes(policy, earlier, r.stored.Escapes)
 	if !reflect.DeepEqual(next, r.stored) {
-		if err := durable.WriteJSON(path, next); err != nil {
+		if err := durable.Bound(path, func() error { return durable.WriteJSON(path, next) }); err != nil {
 			r.Log.Warn("cannot store the models for the next restart", "error", err)
 		}
 	}

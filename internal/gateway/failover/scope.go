@@ -5,9 +5,10 @@ import (
 	"sync/atomic"
 )
 
-// Source says where a request comes from, as three hashes from the widest to the narrowest: the organization, the
-// caller within it, and the shape of the request. The shape is 0 if it is not known.
-type Source [3]uint64
+// Source says where a request comes from, as four hashes from the widest to the narrowest: the organization, the
+// caller within it, the shape of the request, and the end user whom the caller names. The last two are 0 if the shape
+// is not known. A caller that names other users can widen a scope only among its own requests.
+type Source [4]uint64
 
 // Hash adds texts to a hash. The result is never 0, and is the same in every process, because it is saved.
 func Hash(hash uint64, texts ...string) uint64 {
@@ -33,7 +34,7 @@ func (s scope) contains(source Source) bool {
 
 // mayContain is contains, but takes an unknown shape for any shape.
 func (s scope) mayContain(source Source) bool {
-	if source[2] == 0 && len(s) == len(source) {
+	if source[2] == 0 && len(s) > 2 {
 		s = s[:2]
 	}
 	return s.contains(source)

@@ -2,7 +2,7 @@
 // Requests take no lock here and never wait for the disk.
 //
 // One caller's failures never move another caller. A failover begins with the narrowest scope that explains its
-// failures: one shape of request from one caller, one caller, one organization, or everyone. Requests from outside
+// failures: one end user, one shape of request from one caller, one caller, one organization, or everyone. Requests from outside
 // the scope still go to the model, and the scope widens only if they fail too.
 package failover
 
@@ -66,6 +66,7 @@ type Tracker struct {
 	answered    atomic.Int64          // Unix time of the last success, to within a minute
 	withdrawals atomic.Int64          // in a row
 	streak      atomic.Int64          // failures in a row
+	misses      atomic.Int64          // requests in a row that have waited long at the fallback
 	served      [2]atomic.Uint64      // the organization and the caller of the last success
 	recent      recentFailures
 	callers     activeCallers
@@ -93,6 +94,12 @@ func (t *Tracker) Cause() string {
 func (t *Tracker) MayCover(source Source) bool {
 	s := t.state.Load()
 	return s != nil && s.Scope.mayContain(source)
+}
+
+// CoversEveryone reports whether a failover sends the requests of all callers to the fallback, or of the only ones that use the model.
+func (t *Tracker) CoversEveryone() bool {
+	s := t.state.Load()
+	return s != nil && !s.Disputed
 }
 
 // IsWithdrawn reports whether the model is taken for withdrawn, and no response has contradicted that.
@@ -297,6 +304,7 @@ func (t *Tracker) ForgetFailures() {
 
 func (t *Tracker) clear() {
 	t.resetCounts()
+	t.misses.Store(0)
 	if t.state.Swap(nil) != nil {
 		t.set.markChanged()
 	}

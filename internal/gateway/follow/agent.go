@@ -3,7 +3,6 @@ package follow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"path/filepath"
@@ -21,7 +20,7 @@ import (
 
 // Agent makes one gateway follow the control plane's orders. One goroutine owns the follower
 // and does everything that changes what is in force: it verifies, compiles, swaps, sweeps,
-// stores and acknowledges. It never waits for the bus. Heartbeats and requests for states run
+// stores and acknowledges. It never waits for the bus, and only briefly for the disk. Heartbeats and requests for states run
 // in other goroutines, which send their results to it.
 //
 //	order ──► Offer ──► compile ──► swap ──► sweep ──► Persist ──► ack accepted, ack enforcing
@@ -61,6 +60,7 @@ type Agent struct {
 	denial atomic.Pointer[bus.Denial] // why requests have failed since the last full state arrived
 
 	readiness      readiness
+	isRevoked      atomic.Bool
 	isHeard        atomic.Bool            // the last heartbeat got a valid answer
 	isControlOlder atomic.Bool            // the control plane's last answer had a lower protocol
 	keepsRawIDs    atomic.Bool            // from the last lease
@@ -76,6 +76,11 @@ type Agent struct {
 	modes         modeHistory
 	failedOver    atomic.Bool    // the last heartbeat has reported a failover
 	unkept        map[uint64]int // by revision, the calls ended by orders in force that are not on disk yet; nil: all are on disk
+	unkeptSince   time.Time      // when the latest of those orders arrived
+	unkeptTook    time.Duration  // how long it took to enforce
+	writing       *diskWrite     // the write that has not ended yet, or nil
+	diskTrouble   string         // why the last failed write has failed
+	needsWrite    bool           // something was accepted since the last write began, or that write has failed
 	resync        chan struct{}  // requests the full state
 	keys          chan struct{}  // requests the successors of the trusted keys
 	beat          chan struct{}  // requests a heartbeat ahead of time
@@ -131,6 +136,7 @@ func Open(cfg Config) (*Agent, error) {
 		}
 	}
 	a.openReadiness()
+	a.openRevocation()
 	a.holdsEmergency.Store(len(f.Emergencies()) > 0)
 	a.openWitness()
 	a.restorePeerFaults()
@@ -144,7 +150,10 @@ func (a *Agent) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
+			a.job(a.finishStoring)
 			return
+		case <-a.writing.ended():
+			a.job(a.resumeStoring)
 		case job := <-a.jobs:
 			a.job(job)
 			if a.canGrowBatch() {
@@ -302,9 +311,11 @@ func (a *Agent) enforce(received time.Time) int {
 	for _, revision := range slices.Sorted(maps.Keys(a.unkept)) {
 		a.noteCut(revision, a.unkept[revision])
 	}
-	a.keep(received, took)
-	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
-		a.ask(a.beat) // reports which lists are held, and the stages
+	a.unkeptSince, a.unkeptTook = received, took
+	a.store()
+	isUnstored := a.needsWrite || a.writing != nil
+	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() || isUnstored {
+		a.ask(a.beat) // reports which lists are held, the stages, and an order that no acknowledgment has reported
 	}
 	if a.follower.NeedsState() {
 		a.requestState()
@@ -326,29 +337,6 @@ func (a *Agent) noteCut(revision uint64, cut int) {
 		cuts[revision] += cut
 	}
 	a.cuts = cuts
-}
-
-// keep stores the order in force on disk, and acknowledges it. If it cannot be stored it stays
-// in force, is reported as refused, and the next heartbeat tries again.
-func (a *Agent) keep(received time.Time, took time.Duration) {
-	s := a.State()
-	if err := a.follower.Persist(); err != nil {
-		a.trouble = err.Error()
-		a.log.Error("the new policy is active but could not be stored on disk", "revision", s.Revision, "error", err)
-		a.refuse(err)
-		return
-	}
-	cuts := a.unkept
-	a.trouble = ""
-	a.unkept = nil
-	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseAccepted, TookMicros: time.Since(received).Microseconds()})
-	phase := order.PhaseEnforcing
-	if _, endpoints := a.gateway.Endpoints(); order.Limited(endpoints) {
-		phase = order.PhaseLimited
-	}
-	for _, revision := range slices.Sorted(maps.Keys(cuts)) {
-		a.acknowledge(order.Ack{Revision: revision, Phase: phase, Cut: cuts[revision], TookMicros: took.Microseconds()})
-	}
 }
 
 func (a *Agent) refuse(err error) {
@@ -428,6 +416,9 @@ func (a *Agent) Emergency(ctx context.Context, signed []byte, received time.Time
 	if ended := a.Do(ctx, func() { e, cut, err = a.emergency(signed, received) }); ended != nil {
 		return order.Emergency{}, 0, ended // the job may still run, and write to these variables
 	}
+	if errors.Is(err, order.ErrNotKept) && a.awaitStored(ctx, e.ID) {
+		err = nil
+	}
 	return e, cut, err
 }
 
@@ -438,20 +429,22 @@ func (a *Agent) emergency(signed []byte, received time.Time) (e order.Emergency,
 
 // acceptEmergency enforces an emergency order, unless its deadline is before the time at.
 func (a *Agent) acceptEmergency(signed []byte, at, received time.Time) (e order.Emergency, cut int, err error) {
-	e, err = a.follower.OfferEmergency(signed, at)
+	e, err = a.follower.AcceptEmergency(signed, at)
 	if errors.Is(err, order.ErrDuplicate) {
-		if err := a.follower.Persist(); err != nil { // it may be in force without being on disk
-			return e, 0, fmt.Errorf("%w: %w", order.ErrNotKept, err)
-		}
-		return e, 0, nil
+		a.retryStoring() // It may be in force without being on disk.
+		return e, 0, a.checkStored(e.ID)
 	}
-	if err != nil && !errors.Is(err, order.ErrNotKept) {
+	if err != nil {
 		return e, 0, err
 	}
-	a.log.Warn("emergency order received", "id", e.ID, "by", e.By, "corrections", len(e.Corrections), "kept", err == nil)
 	if a.synced {
 		cut = a.enforce(received)
 	}
+	if !a.follower.HasStored(e.ID) {
+		a.store()
+	}
+	err = a.checkStored(e.ID)
+	a.log.Warn("emergency order received", "id", e.ID, "by", e.By, "corrections", len(e.Corrections), "kept", err == nil)
 	a.holdsEmergency.Store(true)
 	a.ask(a.beat)
 	a.ask(a.checkIn)

@@ -183,7 +183,7 @@ func TestAgent_TakesOrders(t *testing.T) {
 		"one that cannot be stored": {func(r *rig) []byte {
 			r.blockFile("tail.log")
 			return issueNext(r)
-		}, 2, "", "refused"},
+		}, 2, "heartbeat", "refused"},
 		"at a limited gateway": {func(r *rig) []byte {
 			r.gateway.endpoints = []order.Endpoint{{}}
 			return issueNext(r)

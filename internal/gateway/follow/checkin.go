@@ -63,6 +63,9 @@ func (a *Agent) keepCheckingIn(ctx context.Context) {
 	c := checkIns{agent: a, planes: a.cfg.ControlPlanes, offered: map[string]bool{}}
 	ticker := time.NewTicker(checkInEvery)
 	defer ticker.Stop()
+	if !a.cfg.IsPod { // It serves its stored policy at once, so it must learn soon if it was revoked meanwhile.
+		a.ask(a.checkIn)
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -87,10 +90,11 @@ func (c *checkIns) checkInEverywhere(ctx context.Context) {
 		return
 	}
 	var answers []reply
-	isRefused := false
+	var isRefused, isRevoked bool
 	addresses := c.listAddresses()
 	for _, r := range c.send(ctx, addresses, request) {
 		isRefused = isRefused || errors.Is(r.err, ErrRefused)
+		isRevoked = isRevoked || errors.Is(r.err, ErrRevoked)
 		if r.err == nil {
 			answers = append(answers, r)
 			c.takeEmergencies(ctx, r.Emergencies)
@@ -101,6 +105,9 @@ func (c *checkIns) checkInEverywhere(ctx context.Context) {
 	}
 	best := chooseAnswer(answers)
 	if isRefused && (best == nil || !best.Leads) {
+		if isRevoked {
+			c.agent.noteRevoked()
+		}
 		c.agent.hand(func() { c.agent.readiness.isRefused = true })
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // Clock tells the time such that a jump of the machine's clock cannot loosen a correction.
@@ -63,6 +64,18 @@ func (c *Clock) Heard(at time.Time, mono, until int64) {
 func (c *Clock) Control(mono int64) (at int64, ok bool) {
 	off := c.control.Load()
 	return off + mono, off != 0 && mono < c.fresh.Load()
+}
+
+// MeasureDifference returns how far this machine's clock is ahead of the control plane's. It returns 0 if that is
+// unknown, or within order.MaxClockDifference.
+func (c *Clock) MeasureDifference() time.Duration {
+	now := c.now()
+	control, isKnown := c.Control(int64(now.Sub(c.base)))
+	ahead := time.Duration(now.UnixNano() - control)
+	if !isKnown || ahead.Abs() <= order.MaxClockDifference {
+		return 0
+	}
+	return ahead.Round(10 * time.Second) // The text of a notice should not change with each heartbeat.
 }
 
 // Span returns the interval that contains the true time, and the monotonic time.

@@ -124,7 +124,7 @@ func (c *Cluster) acceptLease(l *order.Lease, sent, received int64) error {
 		c.OnBuses(c.Buses())
 	}
 	if c.unsaved || now.Term != before.Term || !slices.Equal(now.Nodes, before.Nodes) {
-		err := durable.WriteJSON(c.file, now)
+		err := durable.Bound(c.file, func() error { return durable.WriteJSON(c.file, now) })
 		if err != nil && !c.unsaved {
 			c.log.Warn("cannot store the addresses of the control planes, so the gateway may not find the leader after a restart", "error", err)
 		}

@@ -12,11 +12,13 @@
 //   - Waiting orders are compiled and stored together. A stop does not wait for the orders behind it, and an order
 //     ends its running requests even if the next one undoes it.
 //   - Orders are enforced while a full state is downloaded, verified and written.
-//   - An order is acknowledged as enforced only when it is in force and on disk.
+//   - An order is acknowledged once it is in force and on disk. Later orders do not wait for that, and heartbeats
+//     report what is in force.
 //   - An unproven stage of a restoration is closed if the control plane stays away; see package stage.
 //   - The lease is valid only while the control plane and this gateway have the same order, and
 //     never for longer here than the control plane assumes.
-//   - A new pod serves nothing until a control plane has confirmed its policy, and a ready gateway stays ready.
+//   - A new pod serves nothing until a control plane has confirmed its policy, and a ready gateway stays ready
+//     unless its credential is revoked.
 //   - A deposed leader renews no lease, replaces no state and can only add stops; see Cluster.
 package follow
 
@@ -105,6 +107,9 @@ type Config struct {
 
 	// IsPod means that the gateway has joined with the join secret, and must catch up before it is ready.
 	IsPod bool
+
+	// IsNewPod means that this process has joined, even if MarkNew has failed.
+	IsNewPod bool
 
 	// ControlPlanes is nil unless the gateway has a certificate of its own.
 	ControlPlanes ControlPlanes

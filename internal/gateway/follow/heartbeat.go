@@ -192,6 +192,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 func (a *Agent) renewLease(l *order.Lease, sent int64) {
 	until := sent + int64(min(time.Duration(l.TTL), a.cfg.Lease))
 	a.Lease.renew(until)
+	a.noteAdmitted()
 	a.Clock.Heard(l.At, a.Clock.Mono(), until)
 }
 
@@ -230,9 +231,7 @@ func (a *Agent) hand(f func()) {
 
 // report returns the next heartbeat, the signed emergency orders, and the monotonic time.
 func (a *Agent) report() (order.Beat, [][]byte, int64) {
-	if a.unkept != nil {
-		a.keep(time.Now(), 0)
-	}
+	a.retryStoring()
 	var nonce [16]byte
 	rand.Read(nonce[:])
 	mono := a.Clock.Mono()

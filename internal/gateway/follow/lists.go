@@ -196,6 +196,17 @@ func (held Lists) Policy() correction.Lists {
 	return out
 }
 
+// LacksCurrent reports whether a correction uses one of a policy's lists whose current content is not held.
+func (held Lists) LacksCurrent(c *correction.Correction, refs []order.ListRef) bool {
+	return slices.ContainsFunc(refs, func(ref order.ListRef) bool {
+		return !held.isCurrent(ref) && slices.Contains(effect.ListNames(c), ref.Name)
+	})
+}
+
+func (held Lists) isCurrent(ref order.ListRef) bool {
+	return held[ref.Name].volume != nil && held[ref.Name].digest == ref.Digest
+}
+
 // LacksAny reports whether a list that a correction names is lost or has not arrived yet.
 func (held Lists) LacksAny(c *correction.Correction) bool {
 	return slices.ContainsFunc(effect.ListNames(c), func(name string) bool { return held[name].volume == nil })

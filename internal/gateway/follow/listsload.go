@@ -162,7 +162,7 @@ func (a *Agent) tidyLists(ctx context.Context) {
 	var needed map[order.Hash]bool
 	err := a.Do(ctx, func() {
 		now := a.gateway.InForce()
-		if now == nil || a.unkept != nil {
+		if now == nil || a.needsWrite || a.writing != nil {
 			return
 		}
 		needed = map[order.Hash]bool{}

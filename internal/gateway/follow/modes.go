@@ -70,7 +70,8 @@ func (a *Agent) forgetModeChanges(boot string) {
 func (a *Agent) storeModes() {
 	data, err := json.Marshal(a.modes)
 	if err == nil {
-		err = durable.WriteFile(filepath.Join(a.cfg.Data, modesFile), data, 0o600)
+		path := filepath.Join(a.cfg.Data, modesFile)
+		err = durable.Bound(path, func() error { return durable.WriteFile(path, data, 0o600) })
 	}
 	if err != nil {
 		a.log.Error("cannot store the gateway's mode, so the audit log may lack a change of mode if the gateway restarts", "error", err)

@@ -52,9 +52,9 @@ func (f *peerFault) store() (err error) {
 	switch {
 	case exists == f.stored:
 	case exists:
-		err = durable.WriteFile(f.file, nil, 0o600)
+		err = durable.Bound(f.file, func() error { return durable.WriteFile(f.file, nil, 0o600) })
 	default:
-		err = os.RemoveAll(f.file)
+		err = durable.Bound(f.file, func() error { return os.RemoveAll(f.file) })
 	}
 	if err == nil {
 		f.stored = exists

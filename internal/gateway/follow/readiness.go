@@ -61,12 +61,15 @@ func MarkNew(dir string) error {
 func (a *Agent) openReadiness() {
 	_, err := os.Stat(filepath.Join(a.cfg.Data, newPodFile))
 	isMarked := !errors.Is(err, fs.ErrNotExist)
-	a.readiness.isNew = a.cfg.IsPod && (isMarked || !a.synced)
+	a.readiness.isNew = a.cfg.IsPod && (isMarked || a.cfg.IsNewPod || !a.synced)
 	a.readiness.reason.Store(new(reasonNoPolicy))
 }
 
 // Ready reports whether load balancers should send requests to the gateway, and why not. It is safe for concurrent use.
 func (a *Agent) Ready() (bool, string) {
+	if a.IsRevoked() {
+		return false, "this gateway's credential was revoked. Join it again with a new join token"
+	}
 	if a.readiness.isReady.Load() {
 		return true, ""
 	}
@@ -98,7 +101,8 @@ func (a *Agent) updateReadiness() {
 	if a.cfg.IsPod && !r.isConfirmed {
 		a.log.Warn("no control plane has confirmed the stored policy, so the gateway serves with it, and each model follows its on_stale setting", "revision", a.State().Revision)
 	}
-	if err := os.Remove(filepath.Join(a.cfg.Data, newPodFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	marker := filepath.Join(a.cfg.Data, newPodFile)
+	if err := durable.Bound(marker, func() error { return os.RemoveAll(marker) }); err != nil {
 		a.log.Warn("cannot record that the gateway has a current policy, so it will need a control plane to restart", "error", err)
 	}
 	a.detour.Store(nil)
@@ -134,7 +138,7 @@ func (r *readiness) findDeadline() int64 {
 // findMissingList returns the name of a list that a correction uses and whose current content is not held, or "".
 func findMissingList(policy *order.State, held Lists) string {
 	for _, list := range policy.Lists {
-		if content := held[list.Name]; content.volume != nil && content.digest == list.Digest {
+		if held.isCurrent(list) {
 			continue
 		}
 		usesList := func(c *correction.Correction) bool { return slices.Contains(effect.ListNames(c), list.Name) }

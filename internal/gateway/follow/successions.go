@@ -34,9 +34,7 @@ func (a *Agent) followKeys(data []byte) bool {
 		return false
 	}
 	a.log.Warn("the control plane's signing key was replaced; the old one is no longer trusted", "trusts", a.trusts())
-	if err := a.follower.Persist(); err != nil {
-		a.log.Error("cannot store the new signing key; retrying with the next policy update", "error", err)
-	}
+	a.store()
 	a.ask(a.resync) // so that the state on disk is signed by the new key
 	a.ask(a.beat)   // so that the control plane sees that the gateway trusts the new key
 	return true

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/trie"
 	"andon/internal/wire/wires"
 	"andon/order"
@@ -199,10 +200,24 @@ const KeyProtocol = "openai-insecure-api-key."
 // mistake or an attempt to use another identity.
 func FindKey(r *http.Request) (secret string, ok bool) {
 	ok = true
-	add := func(value string) {
+	visitKeys(r, func(value string) {
 		ok = ok && (secret == "" || value == secret)
 		secret = value
-	}
+	})
+	return secret, ok
+}
+
+// ListKeys returns the different credentials in a request.
+func ListKeys(r *http.Request) (secrets []string) {
+	visitKeys(r, func(value string) {
+		if value != "" {
+			secrets = slicesx.AppendUnique(secrets, value)
+		}
+	})
+	return secrets
+}
+
+func visitKeys(r *http.Request, add func(value string)) {
 	const scheme = "bearer "
 	for _, name := range wires.KeyHeaders {
 		for _, value := range r.Header[name] {
@@ -226,5 +241,4 @@ func FindKey(r *http.Request) (secret string, ok bool) {
 			}
 		}
 	}
-	return secret, ok
 }

@@ -95,7 +95,7 @@ func (i *issuer) readKey(c claims, pseudonym func(string) string) (string, *wire
 }
 
 func findClientClaim(c claims) string {
-	for _, name := range [...]string{"azp", "client_id"} {
+	for _, name := range [...]string{"azp", "client_id", "cid", "appid"} { // The last two are those of Okta and of Entra ID's first version.
 		if len(c.listValues(name)) > 0 {
 			return name
 		}

@@ -32,7 +32,18 @@ type Refusal struct {
 func (r Refusal) Error() string { return r.Problem.Detail }
 
 // unknownKeyError means that a token may be valid if its issuer has a key that the gateway lacks.
-type unknownKeyError struct{ issuer *issuer }
+type unknownKeyError struct {
+	issuer     *issuer
+	hasKnownID bool // The gateway has a key with the token's kid, which a few issuers give to their next key too.
+}
+
+// refuse returns the response once fetching the keys has not helped.
+func (e *unknownKeyError) refuse() *wire.Problem {
+	if e.hasKnownID {
+		return refuseInvalid("its signature is wrong. Get a new token, and send it unchanged")
+	}
+	return e.issuer.refuseUnknownKey()
+}
 
 func (*unknownKeyError) Error() string { return "the token's signing key is unknown" }
 

@@ -29,6 +29,7 @@ import (
 	"andon/internal/lib/durable"
 	"andon/internal/lib/netproxy"
 	"andon/internal/lib/netx"
+	"andon/internal/lib/textfile"
 )
 
 const (
@@ -56,7 +57,7 @@ func CheckFiles(i *settings.Issuer) (setting string, err error) {
 	if i.JWKSFile == "" {
 		return "", nil
 	}
-	document, err := bounded.ReadFile(i.JWKSFile, maxDocumentBytes)
+	document, err := readKeysFile(i.JWKSFile)
 	if err != nil {
 		return "jwks_file", fmt.Errorf("cannot read the file: %w", err)
 	}
@@ -65,6 +66,14 @@ func CheckFiles(i *settings.Issuer) (setting string, err error) {
 		err = errNoKeys
 	}
 	return "jwks_file", err
+}
+
+func readKeysFile(name string) ([]byte, error) {
+	document, err := bounded.ReadFile(name, maxDocumentBytes)
+	if err != nil {
+		return nil, err
+	}
+	return textfile.Decode(document)
 }
 
 // parseKeys returns the usable keys of a JSON Web Key Set. It skips the others, because issuers also publish keys for
@@ -104,7 +113,7 @@ func isUsable(key jose.JSONWebKey) bool {
 // fetch returns the issuer's current key set.
 func (s source) fetch(ctx context.Context, network netx.Network) ([]byte, error) {
 	if s.File != "" {
-		return bounded.ReadFile(s.File, maxDocumentBytes)
+		return readKeysFile(s.File)
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -189,7 +198,7 @@ func (s source) findStoredFile(data string) string {
 // load returns the key set that is available without the network.
 func (s source) load(data string) ([]byte, error) {
 	if s.File != "" {
-		return bounded.ReadFile(s.File, maxDocumentBytes)
+		return readKeysFile(s.File)
 	}
 	return os.ReadFile(s.findStoredFile(data))
 }

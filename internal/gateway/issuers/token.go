@@ -1,6 +1,7 @@
 package issuers
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json/v2"
 	"errors"
@@ -84,17 +85,29 @@ func (i *issuer) findSigner(signed *jose.JSONWebSignature) (*signingKey, error) 
 			break
 		}
 	}
-	if tried == 0 || header.KeyID == "" {
-		return nil, &unknownKeyError{i}
-	}
-	return nil, Refusal{Problem: refuseInvalid("its signature is wrong. Get a new token, and send it unchanged")}
+	return nil, &unknownKeyError{issuer: i, hasKnownID: tried > 0 && header.KeyID != ""}
 }
 
 func (t *signedToken) checkAudience() *wire.Problem {
-	if !slices.Contains(t.claims.listValues("aud"), t.issuer.Audience) {
-		return refuseInvalid("it is for another audience (aud). Ask the issuer for a token with the audience " + t.issuer.Audience)
+	claim := cmp.Or(t.issuer.AudienceClaim, "aud")
+	audiences := t.claims.listValues(claim)
+	switch {
+	case len(audiences) == 0:
+		return refuseInvalid("it names no audience (" + claim + "). Ask the issuer for a token with the audience " + t.issuer.Audience +
+			", or the gateway's operator to set audience_claim")
+	case !slices.Contains(audiences, t.issuer.Audience):
+		return refuseInvalid("it is for another audience (" + claim + "). Ask the issuer for a token with the audience " + t.issuer.Audience)
 	}
 	return nil
+}
+
+// noticeExpiryWithin is how long the refusals of an expired token count as unintended.
+const noticeExpiryWithin = 24 * time.Hour
+
+// hasExpiredLongAgo reports whether sending the token is the caller's own mistake.
+func (t *signedToken) hasExpiredLongAgo(now time.Time) bool {
+	expires, ok := t.claims.readTime("exp")
+	return ok && now.Sub(expires) > noticeExpiryWithin
 }
 
 // checkLifetime sets validUntil, and returns a refusal if the token is not valid now.

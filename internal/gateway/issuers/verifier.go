@@ -213,7 +213,7 @@ func (v *Verifier) Verify(ctx context.Context, token string, from netip.Addr) (*
 		}
 		// The first fetch may have begun before the issuer published the key, so a request waits for up to two.
 		if fetches == 2 || !unknown.issuer.keys.awaitFetch(ctx) {
-			return nil, Refusal{Problem: unknown.issuer.refuseUnknownKey()}
+			return nil, Refusal{Problem: unknown.refuse()}
 		}
 	}
 }
@@ -241,6 +241,9 @@ func (v *Verifier) verifyInTurn(ctx context.Context, token string, from netip.Ad
 	}
 	caller, p := t.issuer.identify(t.claims, v.cfg.Pseudonym)
 	if p = cmp.Or(t.checkAudience(), t.checkLifetime(now), p); p != nil {
+		if t.hasExpiredLongAgo(now) {
+			return nil, Refusal{Problem: p}
+		}
 		return nil, Refusal{Problem: p, Sender: t.issuer.describeSender(t.claims, v.cfg.Pseudonym)}
 	}
 	set.memory.add(hash, &knownToken{caller: caller, key: t.key, validUntil: t.validUntil}, now)

@@ -149,7 +149,7 @@ func TestVerify_SaysWhichCheckFailed(t *testing.T) {
 			{"unreadable beginning", r.issue(changes{"nbf": "soon"}), 401, "(nbf)"},
 			{"among other audiences", r.issue(changes{"aud": []string{"mail", "andon"}}), 200, ""},
 			{"another audience", r.issue(changes{"aud": "andon-2"}), 401, "another audience"},
-			{"no audience", r.issue(changes{"aud": nil}), 401, "another audience"},
+			{"no audience", r.issue(changes{"aud": nil}), 401, "names no audience"},
 			{"another issuer", r.issue(changes{"iss": r.idp.URL + "/"}), 401, "(iss) is not configured"},
 			{"without the role", r.issue(changes{"roles": []string{"andon.user"}}), 403, "claim roles"},
 			{"without roles", r.issue(changes{"roles": nil}), 403, "claim roles"},

@@ -86,10 +86,14 @@ func listForbidding(active *ruleset.Ruleset, origins correction.Origins, j *job.
 		request.Live = true
 		request.Origins = origins
 		policy.Decide(&request, now, &verdict)
-		refusesAll = refusesAll && !verdict.Allowed()
+		isRefused := false
 		for _, rule := range verdict.Refused {
-			ids = slicesx.AppendUnique(ids, rule.Correction.ID)
+			if !active.IsPrecaution(rule.Correction, now) {
+				isRefused = true
+				ids = slicesx.AppendUnique(ids, rule.Correction.ID)
+			}
 		}
+		refusesAll = refusesAll && isRefused
 	}
 	return ids, refusesAll
 }

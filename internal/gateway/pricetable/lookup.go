@@ -184,3 +184,15 @@ func (s *seller) simplifyName(name string) string {
 	}
 	return strings.TrimPrefix(wires.WithoutARN(name), "models/")
 }
+
+// FindWindow returns the context window of a model in tokens, or 0.
+func (t *Table) FindWindow(upstream, name string) int64 {
+	if t == nil {
+		return 0
+	}
+	e := t.findEntry(cmp.Or(t.sellers[upstream], anySeller), name)
+	if e == nil {
+		return 0
+	}
+	return e.window
+}

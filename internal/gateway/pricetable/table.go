@@ -46,6 +46,8 @@ type entry struct {
 
 	deprecationDate string // such as 2027-03-31; empty if the entry has no valid one
 
+	window int64 // the most input tokens; 0 if the entry has no valid number
+
 	provider    string   // the entry's litellm_provider
 	unknownKeys []string // which the price leaves out
 }
@@ -82,6 +84,7 @@ func Parse(data []byte, upstreams []settings.Upstream) (*Table, error) {
 		e := readEntry(Source{Model: key, Fields: fields, ZeroIsUnknown: true, toolFees: fees[readProvider(fields)]})
 		if e != nil {
 			e.deprecationDate = readDeprecationDate(fields)
+			e.window = readWindow(fields)
 			t.entries[key] = e
 		}
 	}
@@ -158,6 +161,17 @@ func readEntry(source Source) *entry {
 func readProvider(fields map[string]any) string {
 	provider, _ := fields["litellm_provider"].(string)
 	return provider
+}
+
+// maxWindow keeps a mistake in the file from overflowing.
+const maxWindow = 1 << 40
+
+func readWindow(fields map[string]any) int64 {
+	tokens, ok := parseNumber(fields["max_input_tokens"])
+	if !ok || tokens < 1 || tokens > maxWindow {
+		return 0
+	}
+	return int64(tokens)
 }
 
 func readDeprecationDate(fields map[string]any) string {

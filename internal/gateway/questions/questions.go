@@ -183,12 +183,25 @@ func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 	return &order.Requests{}
 }
 
+// maxQuestionDelay is how long a question can have been on its way. A larger difference is one between the clocks.
+const maxQuestionDelay = 5 * time.Second
+
 // countMatching joins the fingerprints of prompts to the records.
 func (r *Responder) countMatching(q *order.MatchingAsk) *order.Requests {
+	var ahead time.Duration
+	if !q.Now.IsZero() && time.Since(q.Now).Abs() > maxQuestionDelay {
+		ahead = time.Since(q.Now)
+		q.Shift(ahead)
+	}
 	findSent := func(prompt *order.MatchedPrompt) record.SentPrompts { return r.Traits.FindSent(prompt) }
 	counts, err := r.Previews.CountMatching(q, findSent)
 	if err != nil {
 		return &order.Requests{Why: err.Error()}
+	}
+	for i := range counts.Subjects {
+		if subject := &counts.Subjects[i]; !subject.LastServed.IsZero() {
+			subject.LastServed = subject.LastServed.Add(-ahead)
+		}
 	}
 	return &order.Requests{Matching: counts}
 }

@@ -61,6 +61,14 @@ func (r *Ruleset) MarkReplaced() { close(r.replaced) }
 // on first use.
 func (r *Ruleset) MaskedPolicy() *correction.Policy { return r.masked() }
 
+// IsPrecaution reports whether a correction may refuse requests only because the gateway cannot tell: it lacks a list,
+// or clocks disagree about the correction's period. Nothing irreversible may follow from that.
+func (r *Ruleset) IsPrecaution(c *correction.Correction, now correction.Span) bool {
+	mayStartLater := c.StartsAt.After(time.Unix(0, now.Early))
+	mayHaveExpired := !c.ExpiresAt.IsZero() && !c.ExpiresAt.After(time.Unix(0, now.Late))
+	return mayStartLater || mayHaveExpired || r.Lists.LacksCurrent(c, r.listRefs)
+}
+
 // Compiler compiles the rulesets of one gateway. Compile and Recompile must not run concurrently.
 type Compiler struct {
 	Observes   bool // every correction is compiled in shadow mode

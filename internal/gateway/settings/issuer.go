@@ -22,6 +22,9 @@ type Issuer struct {
 	Issuer string `yaml:"issuer"`
 	// The value that the claim `aud` must have.
 	Audience string `yaml:"audience"`
+	// The claim that is compared with `audience`. The default is `aud`. Amazon Cognito's access tokens have none, so
+	// choose `client_id` there.
+	AudienceClaim string `yaml:"audience_claim"`
 	// The address of the issuer's public keys. By default, the gateway finds it in the issuer's OpenID configuration.
 	JWKSURL string `yaml:"jwks_url"`
 	// A file with the issuer's public keys as a JSON Web Key Set, instead of `jwks_url`. You can change the file while
@@ -50,8 +53,8 @@ type Claims struct {
 	Org string `yaml:"org"`
 	// The claim with the verified user. The default is `sub`.
 	User string `yaml:"user"`
-	// The claim with the client, which plays the part of the API key. The default is the first of `azp`, `client_id`
-	// and `sub` that the token has. Andon replaces a client from `sub` with a pseudonym.
+	// The claim with the client, which plays the part of the API key. The default is the first of `azp`, `client_id`,
+	// `cid`, `appid` and `sub` that the token has. Andon replaces a client from `sub` with a pseudonym.
 	Client string `yaml:"client"`
 	// The claim with the caller's service tier.
 	Tier string `yaml:"tier"`

@@ -53,11 +53,14 @@ func (s *Set) KeepCounts(path, boot string) {
 	}
 	written := false
 	s.keepCounts(boot, earlier, func(file countsFile) error {
-		err := durable.WriteJSON(path, file)
-		if written = written || err == nil; !written {
-			os.Remove(path) // the next process would take a file without this process for the whole history
-		}
-		return err
+		return durable.Bound(path, func() error {
+			err := durable.WriteJSON(path, file)
+			written = written || err == nil
+			if !written {
+				os.Remove(path) // the next process would take a file without this process for the whole history
+			}
+			return err
+		})
 	})
 }
 

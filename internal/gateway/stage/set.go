@@ -258,7 +258,7 @@ func (s *Set) Store() {
 	if !old && !s.lost && maps.Equal(next.Closed, s.stored.Closed) {
 		return
 	}
-	err := durable.WriteJSON(s.path, next, json.Deterministic(true))
+	err := durable.Bound(s.path, func() error { return durable.WriteJSON(s.path, next, json.Deterministic(true)) })
 	if err == nil {
 		s.stored, s.lost = next, false
 	} else if !s.failed {

@@ -48,7 +48,7 @@ func RefusedUnused(status int, body []byte) bool {
 	return !containsAny(body, modelHasRun)
 }
 
-// RejectsKey reports whether a provider has rejected the credentials of a request.
+// RejectsKey reports whether a provider may have rejected the credentials of a request. For the status 403, see Denials.
 func RejectsKey(status int, body []byte) bool {
 	switch status {
 	case http.StatusUnauthorized:
@@ -64,6 +64,12 @@ func RejectsKey(status int, body []byte) bool {
 // SaysKeyIsInvalid is RejectsKey without the responses that may only deny a permission.
 func SaysKeyIsInvalid(status int, body []byte) bool {
 	return status != http.StatusForbidden && RejectsKey(status, body)
+}
+
+// SaysSignatureIsInvalid reports whether AWS has rejected credentials themselves, and not only denied a permission.
+func SaysSignatureIsInvalid(resp *http.Response) bool {
+	name := resp.Header.Get("X-Amzn-Errortype")
+	return name != "" && !strings.HasPrefix(name, "AccessDenied")
 }
 
 // SaysExpired reports whether a cloud has rejected credentials because they have expired.

@@ -17,10 +17,11 @@ type TooLargeError struct {
 }
 
 func (e *TooLargeError) Error() string {
-	return fmt.Sprintf("%s is larger than the limit of %s; check that it is the right file", e.Name, formatLimit(e.Limit))
+	return fmt.Sprintf("%s is larger than the limit of %s; check that it is the right file", e.Name, FormatLimit(e.Limit))
 }
 
-func formatLimit(bytes int) string {
+// FormatLimit formats a size in the largest unit that divides it.
+func FormatLimit(bytes int) string {
 	switch {
 	case bytes%(1<<20) == 0:
 		return strconv.Itoa(bytes>>20) + " MiB"

@@ -122,8 +122,11 @@ func OpenJoined(dir string) (*Joined, error) {
 	return j, nil
 }
 
-// Keep stores a grant durably. vouched is the certificate chain that the control plane
-// presented.
+// InMemory is the folder of a credential that is not stored.
+const InMemory = ""
+
+// Keep stores a grant durably in a folder. chain is the certificate chain that the control plane presented. If only
+// the disk fails, it returns a usable result with the error.
 func Keep(dir string, g Grant, key *ecdsa.PrivateKey, token Token, chain []*x509.Certificate) (*Joined, error) {
 	j := &Joined{dir: dir, kept: kept{Grant: g, Token: token.Hash()}, key: key}
 	if n := len(chain); n > 0 {
@@ -191,6 +194,9 @@ func (j *Joined) take() error {
 }
 
 func (j *Joined) write() error {
+	if j.dir == InMemory {
+		return nil
+	}
 	data, err := json.Marshal(j.kept, jsontext.WithIndent("  "))
 	if err != nil {
 		return fmt.Errorf("cannot write the gateway's credential: %w", err)
@@ -266,4 +272,12 @@ func (j *Joined) change(g Grant) error {
 }
 
 // Discard deletes the stored credential, so that the next process has to join again. j remains usable.
-func (j *Joined) Discard() error { return os.Remove(filepath.Join(j.dir, joinedFile)) }
+func (j *Joined) Discard() error {
+	if j.dir == InMemory {
+		return nil
+	}
+	return os.Remove(filepath.Join(j.dir, joinedFile))
+}
+
+// Key returns the gateway's private key.
+func (j *Joined) Key() *ecdsa.PrivateKey { return j.key }

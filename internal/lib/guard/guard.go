@@ -5,7 +5,7 @@
 // [Guard], which guarantees:
 //
 //   - a panic ends only the work that panicked;
-//   - it is logged with its stack and counted (andon_panics_total);
+//   - it is logged with its stack and counted (andon_panics_total), and [Guard.ListFailing] names a task that repeats it;
 //   - the caller gets an error and decides what applies from then on: work that failed half
 //     way must not loosen any restriction.
 //
@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,6 +28,15 @@ import (
 // ErrPanic is wrapped by the error for every panic that was recovered.
 var ErrPanic = errors.New("an internal error occurred; see the server's log")
 
+// LogMessage is logged for each panic. Tests look for it.
+const LogMessage = "an internal error stopped this task; the process keeps running"
+
+// A task is failing if it has panicked so often within this time.
+const (
+	failingPanics = 3
+	failingWithin = 10 * time.Minute
+)
+
 // again is how long [Guard.Keep] waits before it restarts a service.
 const again = time.Second
 
@@ -35,11 +45,14 @@ const again = time.Second
 type Guard struct {
 	log *slog.Logger
 	*prometheus.CounterVec
+
+	mu     sync.Mutex
+	recent map[string][]time.Time // the last panics of each task
 }
 
 // New returns a Guard that logs to log.
 func New(log *slog.Logger) *Guard {
-	return &Guard{log, prometheus.NewCounterVec(prometheus.CounterOpts{
+	return &Guard{log: log, recent: map[string][]time.Time{}, CounterVec: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "andon_panics_total", Help: "Panics that Andon recovered from, by the task that panicked. Each panic is a bug, and the log has its stack trace.",
 	}, []string{"doing"})}
 }
@@ -63,8 +76,29 @@ func (g *Guard) Caught(doing string, p any) error {
 		p, stack = c.value, c.stack
 	}
 	g.WithLabelValues(doing).Inc()
-	g.log.Error("an internal error stopped this task; the process keeps running", "doing", doing, "panic", fmt.Sprint(p), "stack", string(stack))
+	g.notePanic(doing)
+	g.log.Error(LogMessage, "doing", doing, "panic", fmt.Sprint(p), "stack", string(stack))
 	return fmt.Errorf("%s: %w (%v)", doing, ErrPanic, p)
+}
+
+func (g *Guard) notePanic(doing string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	times := append(g.recent[doing], time.Now())
+	g.recent[doing] = times[max(0, len(times)-failingPanics):]
+}
+
+// ListFailing returns the sorted names of the tasks that panic again and again.
+func (g *Guard) ListFailing() (tasks []string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for doing, times := range g.recent {
+		if len(times) == failingPanics && time.Since(times[0]) < failingWithin {
+			tasks = append(tasks, doing)
+		}
+	}
+	slices.Sort(tasks)
+	return tasks
 }
 
 // Keep runs a service until it returns. If the service panics, Keep restarts it a second

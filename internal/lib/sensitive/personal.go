@@ -3,6 +3,7 @@ package sensitive
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -67,6 +68,11 @@ func checkSSN(before, match, after []byte) bool {
 	return area != "000" && area != "666" && area < "900" && string(match[4:6]) != "00" && string(match[7:]) != "0000" && !isInLongerNumber(before, match, after)
 }
 
+// barcodeLength is that of an EAN. Few cards have so many digits, and one barcode in ten passes the Luhn check.
+const barcodeLength = 13
+
+var cardWord = regexp.MustCompile(`(?i)card|visa|credit|debit|karte|carte|tarjeta|\b(cc|pan)\b`)
+
 // checkCard verifies the issuer's prefix, the length and the Luhn digit.
 func checkCard(before, match, after []byte) bool {
 	prefix, length, sum := 0, 0, 0
@@ -78,6 +84,9 @@ func checkCard(before, match, after []byte) bool {
 			n := int(c-'0') << (length % 2)
 			sum, length = sum+n/10+n%10, length+1
 		}
+	}
+	if len(match) == barcodeLength && !cardWord.Match(before) {
+		return false
 	}
 	for _, issuer := range cardIssuers {
 		if issuer.from <= prefix && prefix <= issuer.to {

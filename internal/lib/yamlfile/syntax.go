@@ -73,6 +73,9 @@ func (d *decoder) tree(text string) (tree *ast.File, fault *Fault) {
 	if !strings.HasSuffix(text, "\n") {
 		text += "\n" // at the very end of a text the lexer overlooks a tag
 	}
+	if countSeparators(text) > max(d.MaxWords/2, maxSeparators) {
+		return nil, &Fault{Position: Position{File: d.file}, Detail: fmt.Sprintf("the file has more than %d words; split it into several files", d.MaxWords)}
+	}
 	tokens := lexer.Tokenize(text)
 	if fault := d.bounds(tokens); fault != nil {
 		return nil, fault
@@ -89,6 +92,17 @@ func (d *decoder) tree(text string) (tree *ast.File, fault *Fault) {
 		return nil, &Fault{Position: d.at(ye.GetToken()), Detail: "the file is not valid YAML: " + ye.GetMessage()}
 	}
 	return nil, &Fault{Position: Position{File: d.file}, Detail: "the file is not valid YAML: " + err.Error()}
+}
+
+// maxSeparators leaves room for the commas and lines of texts and comments, which are no values.
+const maxSeparators = 250_000
+
+// countSeparators estimates a text's values without the lexer, which needs several hundred bytes for each.
+func countSeparators(text string) (count int) {
+	for _, separator := range []string{",", "[", "{", "]", "}", ": ", "- ", "? ", "\n", "\r", "&", "*", "!", `"`, "'"} {
+		count = max(count, strings.Count(text, separator))
+	}
+	return count
 }
 
 // indentedByTab reports whether a line begins with a tab, or with blanks and a tab.

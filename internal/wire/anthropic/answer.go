@@ -47,25 +47,26 @@ func (w api) AppendStreamEnd(dst []byte, _ wire.Route, p *wire.Problem) []byte {
 
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }
 
-func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
-	dst = wire.AppendModels(dst, rt, names, `{"data":[`, `]`, appendModel)
+func (api) AppendModels(dst []byte, rt wire.Route, models []wire.ListedModel) []byte {
+	dst = wire.AppendModels(dst, rt, models, `{"data":[`, `]`, appendModel)
 	if rt.Op == wire.OpGetModel {
 		return dst
 	}
 	dst = append(dst, `,"has_more":false,"first_id":`...)
-	if len(names) == 0 {
+	if len(models) == 0 {
 		return append(dst, `null,"last_id":null}`...)
 	}
-	dst = wire.AppendString(dst, names[0])
+	dst = wire.AppendString(dst, models[0].Name)
 	dst = append(dst, `,"last_id":`...)
-	dst = wire.AppendString(dst, names[len(names)-1])
+	dst = wire.AppendString(dst, models[len(models)-1].Name)
 	return append(dst, '}')
 }
 
-func appendModel(dst []byte, name string) []byte {
+func appendModel(dst []byte, m wire.ListedModel) []byte {
 	dst = append(dst, `{"type":"model","id":`...)
-	dst = wire.AppendString(dst, name)
+	dst = wire.AppendString(dst, m.Name)
 	dst = append(dst, `,"display_name":`...)
-	dst = wire.AppendString(dst, name)
+	dst = wire.AppendString(dst, m.Name)
+	dst = m.AppendWindow(dst, "max_input_tokens")
 	return append(dst, `,"created_at":"1970-01-01T00:00:00Z"}`...)
 }

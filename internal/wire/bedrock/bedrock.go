@@ -32,7 +32,7 @@ func (api) KeptID(rt wire.Route, _ string) string { return rt.ID }
 func (api) KeptPath(path, id, _ string) string    { return path + "/" + id }
 
 // AppendModels appends nothing, because the runtime API has no list of models.
-func (api) AppendModels(dst []byte, _ wire.Route, _ []string) []byte { return dst }
+func (api) AppendModels(dst []byte, _ wire.Route, _ []wire.ListedModel) []byte { return dst }
 
 // root begins the path of every route.
 const root = "/model/"

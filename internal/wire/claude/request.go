@@ -1,6 +1,7 @@
 package claude
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"errors"
@@ -154,7 +155,7 @@ func (q *Request) WriteBody(t Target) []byte {
 	members := q.listSellersMembers(t)
 	for _, m := range q.members {
 		if q.isTakenBy(t.Seller, m.name) {
-			members = append(members, m)
+			members = append(members, member{m.name, q.removeCacheScopes(t.Seller, m)})
 		}
 	}
 	body := joinMembers(members)
@@ -199,10 +200,41 @@ func (q *Request) isTakenBy(to Seller, name string) bool {
 	switch name {
 	case "service_tier", "inference_geo": // Only Anthropic has priority capacity. An inference_geo that gets here is null.
 		return to == Anthropic
+	case "diagnostics": // It only asks why the cache was missed.
+		return to == Anthropic && q.hasFlag(cacheDiagnosisFlag)
 	case "max_tokens", "temperature", "top_p", "top_k", "stop_sequences", "metadata":
 		return !q.Counts || to == Bedrock
 	}
 	return true
+}
+
+// The beginnings of the beta flags whose fields affect only caching or reporting.
+const (
+	cacheScopeFlag     = "prompt-caching-scope-"
+	cacheDiagnosisFlag = "cache-diagnosis-"
+)
+
+func (q *Request) hasFlag(prefix string) bool {
+	return slices.ContainsFunc(q.Flags, func(flag string) bool { return strings.HasPrefix(flag, prefix) })
+}
+
+// removeCacheScopes returns a member's value without cache_control.scope, unless the seller takes that field.
+func (q *Request) removeCacheScopes(to Seller, m member) []byte {
+	if to == Anthropic && q.hasFlag(cacheScopeFlag) || !bytes.Contains(m.value, []byte(`"scope"`)) {
+		return m.value
+	}
+	fromControl := func(control []byte) []byte { return jsonedit.RemoveMember(control, "scope") }
+	fromBlock := func(block []byte) []byte { return jsonedit.EditMember(block, "cache_control", fromControl) }
+	fromBlocks := func(blocks []byte) []byte { return jsonedit.EditElements(blocks, fromBlock) }
+	switch m.name {
+	case "cache_control":
+		return fromControl(m.value)
+	case "system", "tools":
+		return fromBlocks(m.value)
+	case "messages":
+		return jsonedit.EditElements(m.value, func(message []byte) []byte { return jsonedit.EditMember(message, "content", fromBlocks) })
+	}
+	return m.value
 }
 
 func (q *Request) findMember(name string) []byte {

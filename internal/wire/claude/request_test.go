@@ -230,3 +230,22 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestWriteBody_CacheScopesGoWithTheirFlag(t *testing.T) {
+	t.Parallel()
+	const (
+		block = `{"type":"text","text":"a","cache_control":{"type":"ephemeral","scope":"global"}}`
+		input = `{"type":"tool_use","input":{"cache_control":{"scope":"mine"}}}`
+		body  = `{"system":[` + block + `],"messages":[{"role":"user","content":"scope"},{"role":"user","content":[` + block + `,` + input + `]}]}`
+	)
+	q, err := Read(Anthropic, wire.Route{Op: wire.OpGenerate}, http.Header{flagsHeader: {"prompt-caching-scope-2026-01-05"}}, []byte(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seller, want := range map[Seller]int{Anthropic: 2, Bedrock: 0, Vertex: 0} {
+		got := string(q.WriteBody(Target{Seller: seller, Model: "m"}))
+		if strings.Count(got, "global") != want || strings.Count(got, "ephemeral") != 2 || !strings.Contains(got, input) || !strings.Contains(got, `"content":"scope"`) {
+			t.Errorf("seller %d gets %s", seller, got)
+		}
+	}
+}

@@ -58,6 +58,9 @@ func (s *Stream) Append(dst, next []byte, elapsed time.Duration) (_ []byte, err 
 	return dst, err
 }
 
+// MeasureHeld returns the memory that the unfinished event takes, in bytes.
+func (s *Stream) MeasureHeld() int { return cap(s.held) }
+
 func (s *Stream) hold(part []byte) error {
 	if len(s.held)+len(part) > eventstream.MaxFrame {
 		return errEventTooLarge

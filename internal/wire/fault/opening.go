@@ -2,6 +2,7 @@ package fault
 
 import (
 	"bytes"
+	"strings"
 
 	"andon/internal/wire/scan"
 )
@@ -71,7 +72,7 @@ func (o *opening) readText(name []byte, text string, depth int) {
 		if depth == 1 && (text == "response.created" || text == "response.queued" || text == "response.in_progress" || isPingName(text)) {
 			o.announces = true
 		}
-		if containsAny(text, "call", "tool", "message_stop", "complete") {
+		if containsAny(text, "call", "tool", "message_stop", "complete") && !strings.HasSuffix(text, "delta") { // A delta may be empty.
 			o.hasContent = true
 		}
 	case "status":

@@ -142,7 +142,13 @@ func isOutputList(name []byte) bool {
 // isAssessment reports whether a member only says something about the output.
 func isAssessment(name []byte) bool {
 	switch string(name) {
-	case "safetyRatings", "logprobs", "metrics", "performanceConfig", "serviceTier", "trace":
+	case "safetyRatings", "safety_ratings", "finishMessage", "finish_message", "blockReasonMessage", "block_reason_message",
+		"citationMetadata", "citation_metadata", "groundingMetadata", "grounding_metadata", "urlContextMetadata", "url_context_metadata",
+		"logprobsResult", "logprobs_result", "modelStatus", "model_status": // Gemini
+		return true
+	case "stop_sequence", "stop_details", "container", "context_management", "diagnostics": // Anthropic
+		return true
+	case "logprobs", "metrics", "performanceConfig", "serviceTier", "trace":
 		return true
 	}
 	return false
@@ -150,20 +156,4 @@ func isAssessment(name []byte) bool {
 
 func isSignature(name []byte) bool {
 	return string(name) == "signature" || bytes.HasSuffix(name, []byte("Signature"))
-}
-
-// maxBarePing is the size of the longest event whose data is only the name of a ping.
-const maxBarePing = 24
-
-// IsFiller reports whether an event only keeps the connection open. It is quick enough for every event of a stream.
-func IsFiller(event []byte) bool {
-	if len(event) > maxBarePing && event[0] == 'd' {
-		return false
-	}
-	event = bytes.TrimSpace(event)
-	if len(event) == 0 || event[0] == ':' && !bytes.Contains(event, []byte("\ndata:")) {
-		return true
-	}
-	data, _ := bytes.CutPrefix(event, []byte("data:"))
-	return IsPing(event, data)
 }

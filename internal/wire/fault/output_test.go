@@ -1,6 +1,9 @@
 package fault
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestFindOutput(t *testing.T) {
 	t.Parallel()
@@ -52,21 +55,26 @@ func TestFindOutput(t *testing.T) {
 	}
 }
 
-func TestIsFiller(t *testing.T) {
+func TestFindOutput_AnExplanationOfAFailureIsNone(t *testing.T) {
 	t.Parallel()
-	for event, want := range map[string]bool{
-		": OPENROUTER PROCESSING\n\n":                  true,
-		"event: ping\ndata: {\"type\": \"ping\"}\n\n":  true,
-		"data: keep-alive\r\n\r\n":                     true,
-		"\r\n\r\n":                                     true,
-		": a comment\ndata: {\"text\":\"Hi\"}\n\n":     false,
-		"data: {\"text\":\"ping\"}\n\n":                false,
-		"event: content_block_delta\ndata: {}\n\n":     false,
-		"{\"response\":\"Hi\",\"done\":false}\n":       false,
-		"data: {\"choices\":[{\"delta\":\"Hi\"}]}\n\n": false,
+	const response = `{"candidates":[{"content":{},"finishReason":"MALFORMED_FUNCTION_CALL","finishMessage":"Malformed function call: x"}]}`
+	if got := FindOutput([]byte(response)); got != OutputMissing {
+		t.Errorf("got %d", got)
+	}
+}
+
+func TestHasContent_AnEmptyDeltaHasNone(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{
+		`{"id":"c","choices":[{"index":0,"delta":{"tool_calls":[{"index":0,"function":{"arguments":%q}}]},"finish_reason":null}]}`,
+		`{"type":"content_block_delta","index":1,"delta":{"type":"input_json_delta","partial_json":%q}}`,
+		`{"type":"response.function_call_arguments.delta","item_id":"a","delta":%q}`,
 	} {
-		if got := IsFiller([]byte(event)); got != want {
-			t.Errorf("%q: got %t", event, got)
+		for _, text := range []string{"", "{"} {
+			data := fmt.Appendf(nil, format, text)
+			if got := HasContent(data, data); got != (text != "") {
+				t.Errorf("%s: got %t", data, got)
+			}
 		}
 	}
 }

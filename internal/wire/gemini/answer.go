@@ -122,14 +122,15 @@ func (w api) AppendAfterEnd(dst []byte, rt wire.Route, p *wire.Problem) []byte {
 	return w.AppendError(dst, p)
 }
 
-func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
-	return wire.AppendModels(dst, rt, names, `{"models":[`, `]}`, appendModel)
+func (api) AppendModels(dst []byte, rt wire.Route, models []wire.ListedModel) []byte {
+	return wire.AppendModels(dst, rt, models, `{"models":[`, `]}`, appendModel)
 }
 
-func appendModel(dst []byte, name string) []byte {
+func appendModel(dst []byte, m wire.ListedModel) []byte {
 	dst = append(dst, `{"name":`...)
-	dst = wire.AppendString(dst, "models/"+name)
+	dst = wire.AppendString(dst, "models/"+m.Name)
 	dst = append(dst, `,"displayName":`...)
-	dst = wire.AppendString(dst, name)
+	dst = wire.AppendString(dst, m.Name)
+	dst = m.AppendWindow(dst, "inputTokenLimit")
 	return append(dst, `,"supportedGenerationMethods":["generateContent","streamGenerateContent","countTokens"]}`...)
 }

@@ -84,22 +84,22 @@ func (a api) AppendStreamEnd(dst []byte, _ wire.Route, p *wire.Problem) []byte {
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }
 
 // AppendModels answers the routes that the gateway serves without asking Ollama.
-func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
+func (api) AppendModels(dst []byte, rt wire.Route, models []wire.ListedModel) []byte {
 	switch rt.API {
 	case Version:
 		return append(dst, `{"version":"`+testedVersion+`"}`...)
 	case Running:
-		names = nil // The gateway does not know which models are in memory.
+		models = nil // The gateway does not know which models are in memory.
 	}
-	dst = wire.AppendJoined(append(dst, `{"models":[`...), names, appendModel)
+	dst = wire.AppendJoined(append(dst, `{"models":[`...), models, appendModel)
 	return append(dst, "]}"...)
 }
 
 // appendModel uses the digest of the name as the model's digest, because the ollama command crashes without one.
-func appendModel(dst []byte, name string) []byte {
-	digest := sha256.Sum256([]byte(name))
-	dst = wire.AppendString(append(dst, `{"name":`...), name)
-	dst = wire.AppendString(append(dst, `,"model":`...), name)
+func appendModel(dst []byte, m wire.ListedModel) []byte {
+	digest := sha256.Sum256([]byte(m.Name))
+	dst = wire.AppendString(append(dst, `{"name":`...), m.Name)
+	dst = wire.AppendString(append(dst, `,"model":`...), m.Name)
 	dst = hex.AppendEncode(append(dst, `,"digest":"`...), digest[:])
 	return append(dst, `","modified_at":"0001-01-01T00:00:00Z","size":0,"details":{}}`...)
 }

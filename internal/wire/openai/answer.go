@@ -100,12 +100,13 @@ func appendFailed(dst []byte, p *wire.Problem) []byte {
 
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }
 
-func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
-	return wire.AppendModels(dst, rt, names, `{"object":"list","data":[`, `]}`, appendModel)
+func (api) AppendModels(dst []byte, rt wire.Route, models []wire.ListedModel) []byte {
+	return wire.AppendModels(dst, rt, models, `{"object":"list","data":[`, `]}`, appendModel)
 }
 
-func appendModel(dst []byte, name string) []byte {
+func appendModel(dst []byte, m wire.ListedModel) []byte {
 	dst = append(dst, `{"id":`...)
-	dst = wire.AppendString(dst, name)
+	dst = wire.AppendString(dst, m.Name)
+	dst = m.AppendWindow(dst, "max_model_len", "context_length")
 	return append(dst, `,"object":"model","created":0,"owned_by":"andon"}`...)
 }

@@ -92,7 +92,9 @@ func (r *pieces) message() {
 			s.Skip()
 			continue
 		}
-		r.Walk(kind, ch, wire.Running)
+		if !r.ReadTokenIDs(name) {
+			r.Walk(kind, ch, wire.Running)
+		}
 	}
 }
 

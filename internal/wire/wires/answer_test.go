@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -136,7 +137,7 @@ func TestEndOfAResponse(t *testing.T) {
 func TestModelListings(t *testing.T) {
 	for _, w := range All {
 		for _, names := range [][]string{nil, {"a"}, {"a", `b"<`}} {
-			body := w.AppendModels(nil, wire.Route{Op: wire.OpListModels}, names)
+			body := w.AppendModels(nil, wire.Route{Op: wire.OpListModels}, slicesx.Map(names, func(name string) wire.ListedModel { return wire.ListedModel{Name: name, Window: 8} }))
 			var v struct {
 				Data   []map[string]any `json:"data"`
 				Models []map[string]any `json:"models"`
@@ -148,7 +149,7 @@ func TestModelListings(t *testing.T) {
 				t.Errorf("%s: %s", w.Name(), body)
 			}
 		}
-		if one := w.AppendModels(nil, wire.Route{Op: wire.OpGetModel}, []string{"a"}); !jsontext.Value(one).IsValid() || !strings.Contains(string(one), "a") {
+		if one := w.AppendModels(nil, wire.Route{Op: wire.OpGetModel}, []wire.ListedModel{{Name: "a"}}); !jsontext.Value(one).IsValid() || !strings.Contains(string(one), "a") {
 			t.Errorf("%s: %s", w.Name(), one)
 		}
 	}

@@ -37,7 +37,7 @@ func server(t *testing.T, cut map[string]string) string {
 		}
 		rw.Header().Set("Content-Type", "application/json")
 		if rt.Op == wire.OpListModels || rt.Op == wire.OpGetModel {
-			rw.Write(w.AppendModels(nil, rt, []string{"sim-large", "sim-small"}))
+			rw.Write(w.AppendModels(nil, rt, []wire.ListedModel{{Name: "sim-large", Window: 8192}, {Name: "sim-small"}}))
 			return
 		}
 		body, err := io.ReadAll(r.Body)

@@ -35,9 +35,6 @@ func failoverWarnings(models effect.Catalog, failovers map[string]*api.Failover,
 	return out
 }
 
-// maxDescribed is how many dropped restrictions a warning describes. It gives only the IDs of the others.
-const maxDescribed = 10
-
 // completeFailover gives a failover its model's own fallback by default. It returns an error if the failover would only
 // refuse requests. The caller must not hold mu.
 func (c *Service) completeFailover(cor *correction.Correction) error {

@@ -295,7 +295,9 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		} else {
 			q.headline = labelEnd(&summary) + q.headline
 		}
-		q.remark = q.source.Text
+		if q.source != nil {
+			q.remark = q.source.Text
+		}
 		return &q
 	}
 	q.remark = words.Join("\n", "Case "+q.caseID, summary.OutageNote)

@@ -57,7 +57,8 @@ type destination struct {
 	stop    context.CancelFunc // ends its goroutines; nil until they start
 	running sync.WaitGroup
 
-	again atomic.Bool // a test succeeded: stop waiting
+	hasQueue atomic.Bool // deliver has begun, which it never does for a monitor
+	again    atomic.Bool // a test succeeded: stop waiting
 
 	mu sync.Mutex // guards the fields below
 	alertProgress
@@ -76,12 +77,16 @@ type alertProgress struct {
 	waiting  int
 	more     bool
 	givenUp  int
+
+	hasMoved   bool      // the queue was empty, or an alert was delivered, since CheckQueues last looked
+	stuckSince time.Time // since when CheckQueues has seen neither
 }
 
 // deliver sends an endpoint its alerts in order until the control plane stops. No command
 // waits for it.
 func (c *Service) deliver(ctx context.Context, e *destination) {
 	defer e.close()
+	e.hasQueue.Store(true)
 	c.adoptReleasedAlerts(e)
 	for wait := time.Duration(0); timex.Sleep(ctx, wait) == nil; {
 		wait = c.deliverSome(ctx, e)
@@ -99,7 +104,9 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	}
 	if c.alertOff(e) {
 		e.discardQueue()
-		e.note(func(p *alertProgress) { *p = alertProgress{accepted: p.accepted, last: p.last, givenUp: p.givenUp} })
+		e.note(func(p *alertProgress) {
+			*p = alertProgress{accepted: p.accepted, hasMoved: true, last: p.last, givenUp: p.givenUp}
+		})
 	}
 	if len(e.queue) == 0 {
 		if e.open.hasChanged || e.read >= e.saved+alertSkips {
@@ -134,6 +141,9 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	case err == nil:
 		c.recordDelivery(e, 0, q)
 		return 0
+	case errors.Is(err, errUnsendable):
+		e.queue = e.queue[1:]
+		return 0
 	case ctx.Err() != nil:
 		return 0
 	case errors.As(err, &r) && r.Gone():
@@ -163,7 +173,11 @@ func (e *destination) discardQueue() {
 // sendQueued makes one attempt with the message for a place in the queue, and remembers the result.
 func (c *Service) sendQueued(ctx context.Context, e *destination, place int, q *queued) error {
 	c.notePossiblePage(e, q)
-	err := c.sendMessage(ctx, e, q)
+	var err error
+	if panicked := c.Guard.Do("sending an alert", func() { err = c.sendMessage(ctx, e, q) }); panicked != nil {
+		c.reportUnsendable(e, place, panicked)
+		return errUnsendable
+	}
 	item := &e.queue[place]
 	item.attempts++
 	e.wasRefused = err != nil && isRefusal(err)
@@ -204,7 +218,10 @@ func (c *Service) sendMessage(ctx context.Context, e *destination, q *queued) er
 // prepare returns the message for a place in the queue as it is sent now. If the destination needs none, it removes
 // the item and returns nil.
 func (c *Service) prepare(e *destination, place int) *queued {
-	q := c.chooseMessage(e, e.queue[place])
+	var q *queued
+	if err := c.Guard.Do("preparing an alert", func() { q = c.chooseMessage(e, e.queue[place]) }); err != nil {
+		c.reportUnsendable(e, place, err)
+	}
 	if q != nil && q.isExpiry && e.IsChat() { // An expiry resolves nothing, and the next reminder reports it.
 		e.recordOpen(q)
 		q = nil
@@ -230,6 +247,7 @@ func (c *Service) recordDelivery(e *destination, place int, done *queued) {
 		recovered = !p.failing.IsZero()
 		*p = alertProgress{
 			accepted: true,
+			hasMoved: true,
 			last:     &api.AlertDelivered{Entry: min(done.seq, e.read-1), Type: done.what.Type, At: now},
 			givenUp:  p.givenUp,
 			waiting:  len(e.queue),
@@ -320,6 +338,7 @@ func (c *Service) fillQueue(ctx context.Context, e *destination) error {
 	e.note(func(p *alertProgress) {
 		p.waiting = len(e.queue)
 		p.more = len(e.queue) >= Queue
+		p.hasMoved = p.hasMoved || len(e.queue) == 0 && err == nil
 	})
 	return err
 }

@@ -162,12 +162,14 @@ func (job *countJob) askGateways(ctx context.Context, q order.MatchingAsk, skip 
 	sum := &totals{}
 	sum.Subjects = make([]order.SubjectCounts, len(q.Subjects))
 	sum.Candidates = make([]order.CandidateCounts, len(q.Candidates))
+	q.Now = job.Cfg.Now()
 	question := registry.Question{
-		Subject: order.SubjectRequests,
-		Body:    &order.RequestsAsk{Matching: &q},
-		Within:  answerTime,
-		Period:  registry.Period{Since: q.Recent},
-		Skip:    skip,
+		HasOwnClock: true,
+		Subject:     order.SubjectRequests,
+		Body:        &order.RequestsAsk{Matching: &q},
+		Within:      answerTime,
+		Period:      registry.Period{Since: q.Recent},
+		Skip:        skip,
 	}
 	answers, err := registry.Ask(ctx, job.registry, question, func(gateway string, a *order.Requests) registry.Extent {
 		if a.Matching == nil || len(a.Matching.Subjects) != len(q.Subjects) || len(a.Matching.Candidates) != len(q.Candidates) {

@@ -61,7 +61,7 @@ func draftRelapse(s *state.State, id string, servedAt time.Time) (drafts []core.
 		if relapse.Case == "" {
 			relapse.Case = s.Book().NextCase()
 			relapse.Alerts = false // Its opening alerts.
-			spec := incident.CaseSpec{Title: "Requests of incident " + id + " are still served", Severity: in.Severity, Marking: in.Marking}
+			spec := incident.CaseSpec{Title: triage.TitleRelapse(id), Severity: in.Severity, Marking: in.Marking}
 			opened := &incident.CaseOpened{Case: relapse.Case, CaseSpec: spec}
 			joined := &incident.CaseJoined{Case: relapse.Case, Incident: id}
 			drafts = append(drafts, core.Draft{Kind: opened.Type(), Body: opened}, core.Draft{Kind: joined.Type(), Body: joined})

@@ -91,6 +91,21 @@ func chooseCurrentVersion(configured string, reports []*order.ModelNames) string
 	return reports[0].Current
 }
 
+// listDifferingDefaults returns the versions that gateways serve for a model's name, or nil if they agree.
+func listDifferingDefaults(reports []*order.ModelNames) []string {
+	var versions []string
+	for _, report := range reports {
+		if report.Current != "" && !slices.Contains(versions, report.Current) {
+			versions = append(versions, report.Current)
+		}
+	}
+	if len(versions) < 2 {
+		return nil
+	}
+	slices.Sort(versions)
+	return versions
+}
+
 // agreedPrices returns the price of each model on which gateways agree.
 func agreedPrices(points map[string]*Point) map[string]*order.Price {
 	prices := map[string]*order.Price{}

@@ -147,6 +147,8 @@ func (p *Point) noteReports(b *order.Beat) {
 	p.Notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.UpstreamsDown = b.UpstreamsDown
 	p.HasBadKeyFile = b.HasBadKeyFile
+	p.HasFailingTask = b.HasFailingTask
+	p.ClockAhead = time.Duration(b.ClockAheadSeconds) * time.Second
 	p.DeletesHeld = b.DeletesHeld
 	p.LacksIssuerKeys = b.LacksIssuerKeys
 	p.Emergencies = b.Emergencies

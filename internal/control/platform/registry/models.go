@@ -120,6 +120,7 @@ func (c *Service) buildNames(points map[string]*Point, ordered []*Point) *ModelN
 	onStale, prices := staleSettings(points), agreedPrices(points)
 	for name, m := range n.Models {
 		m.OnStale, m.Price = onStale[name], prices[name]
+		m.Defaults = listDifferingDefaults(n.reported[name])
 		m.DeprecationDate = findEarliestDeprecation(n.reported[name])
 		n.Models[name] = m
 	}

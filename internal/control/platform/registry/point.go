@@ -53,12 +53,14 @@ type Point struct {
 	Heard    bool   // Everything that it holds is in this ledger, or has been recovered.
 
 	// These fields come from its last heartbeat. Their values are replaced, and never changed in place.
-	Live          int64  // running requests
-	LacksLease    bool   // It says itself that it has no lease.
-	Notice        string // any problem other than Err
-	UpstreamsDown bool   // The notice says only that upstreams cannot be reached.
-	HasBadKeyFile bool   // It uses an earlier provider key than that in a key_file.
-	DeletesHeld   bool   // It lacks the disk space for the records under a legal hold.
+	Live           int64         // running requests
+	LacksLease     bool          // It says itself that it has no lease.
+	Notice         string        // any problem other than Err
+	UpstreamsDown  bool          // The notice says only that upstreams cannot be reached.
+	HasFailingTask bool          // An internal error keeps stopping one of its tasks.
+	ClockAhead     time.Duration // of the control plane's; 0 if the two agree
+	HasBadKeyFile  bool          // It uses an earlier provider key than that in a key_file.
+	DeletesHeld    bool          // It lacks the disk space for the records under a legal hold.
 
 	LacksIssuerKeys bool // It cannot get the keys of a token issuer.
 
@@ -152,6 +154,9 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 	}
 	if p.IsDuplicate(now) {
 		add(entry.TroubleDuplicate, "")
+	}
+	if p.HasFailingTask {
+		add(entry.TroubleTask, p.Notice)
 	}
 	if p.HasBadKeyFile {
 		add(entry.TroubleKeyFile, p.Notice)

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -34,6 +35,8 @@ type Question struct {
 	To string
 
 	MaxBytes int // the limit on each answer, if it is not zero
+
+	HasOwnClock bool // The body states the control plane's time, so the gateways' clocks do not matter.
 }
 
 // Extent is what an answer says about its own completeness. The zero value means that it is complete.
@@ -108,9 +111,26 @@ func Ask[T any](ctx context.Context, c *Service, q Question, read func(gateway s
 		}
 	}
 	gaps = q.Split.narrowGaps(gaps)
-	c.View(func(s *state.State) { gaps = append(gaps, c.listLosses(s, &q, recordsSince)...) })
+	c.View(func(s *state.State) {
+		gaps = slices.Concat(gaps, c.listLosses(s, &q, recordsSince), c.listWrongClocks(&q, result.From))
+	})
 	result.Gaps = MergeGaps(gaps)
 	return result, nil
+}
+
+// listWrongClocks returns a gap for each gateway that has looked at another period than the question means. The caller
+// holds mu.
+func (c *Service) listWrongClocks(q *Question, gateways []string) (gaps []api.MissingRecord) {
+	if q.Period.Since.IsZero() || q.HasOwnClock {
+		return nil
+	}
+	for _, name := range gateways {
+		if p := c.Points[name]; p != nil && p.ClockAhead != 0 {
+			why := "its clock is " + words.DescribeClockDifference(p.ClockAhead) + " the control plane's"
+			gaps = append(gaps, api.MissingRecord{Gateway: name, Kind: api.GapOther, Why: why})
+		}
+	}
+	return gaps
 }
 
 // encode returns the question's message.

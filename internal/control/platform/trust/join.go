@@ -68,7 +68,9 @@ func (c *Service) inForce(id credential.Identity, key string) error {
 		case cr == nil || cr.ID != id.ID && cr.Active():
 			return api.NewProblem("credential_refused", fmt.Sprintf("This control plane does not recognize credential %s of gateway %s. Join the gateway again with a new join token.", api.Short(id.ID), id.Name))
 		case !cr.Active():
-			return api.NewProblem("credential_refused", fmt.Sprintf("The credential of gateway %s was revoked. Join the gateway again with a new join token.", id.Name))
+			p := api.NewProblem("credential_refused", fmt.Sprintf("The credential of gateway %s was revoked. Join the gateway again with a new join token.", id.Name))
+			p.Revoked = cr.ID == id.ID // A restored backup may know only an earlier credential of that name.
+			return p
 		case cr.Key != key:
 			return api.NewProblem("credential_refused", fmt.Sprintf("Credential %s of gateway %s was issued for a different private key. Join the gateway again with a new join token.", id.ID, id.Name))
 		}

@@ -57,6 +57,15 @@ func (c *Service) IdentifyGateway(r *http.Request, secret string) (Gateway, erro
 	return gateway, nil
 }
 
+// HasGatewayCertificate reports whether a request has a certificate that this installation has issued.
+func (c *Service) HasGatewayCertificate(r *http.Request) bool {
+	if c.Cfg.Joining == nil || !hasCertificate(r) {
+		return false
+	}
+	_, _, err := c.Cfg.Joining.CA.Holder(r.TLS.PeerCertificates[0])
+	return err == nil
+}
+
 func hasCertificate(r *http.Request) bool { return r.TLS != nil && len(r.TLS.PeerCertificates) > 0 }
 
 func refuseWithoutCertificate() error {

@@ -29,6 +29,7 @@ type hungWrites struct {
 // PrepareOutsideWrites returns a function that stores the erasures, revocations and notes about actuators among
 // entries that were just applied, or nil if there are none. Call that function while no lock is held.
 func (c *Service) PrepareOutsideWrites(s *state.State, entries []ledger.Entry) func() {
+	c.notePolicyChange()
 	var revoked []revocation
 	for _, e := range entries {
 		r, ok := c.revocationOf(s, e)

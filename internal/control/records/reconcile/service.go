@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/audit"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/records/retention"
@@ -26,6 +27,7 @@ type Service struct {
 	audit       *audit.Service
 	casework    *casework.Service
 	correct     *correct.Service
+	fleet       *fleet.Service
 	registry    *registry.Service
 	namedlist   *namedlist.Service
 	retention   *retention.Service
@@ -38,13 +40,16 @@ type Service struct {
 	heldLists   heldLists        // has its own lock
 	Listening   atomic.Int64     // when messages from gateways were first accepted, in Unix ns; 0: not yet
 
+	policyChanged chan struct{} // wakes copyPolicy
+
 	evidence     atomic.Pointer[lossEvidence]    // of the latest entry that is known to be missing
 	lostCommands atomic.Pointer[[]actuator.Note] // for each actuator, the last command if the ledger lacks it
 }
 
 // New returns the service.
-func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct *correct.Service, registry *registry.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, audit: audit, casework: casework, correct: correct, registry: registry, namedlist: namedlist, retention: retention, trust: trust}
+func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, audit: audit, casework: casework, correct: correct, fleet: fleet, registry: registry, namedlist: namedlist, retention: retention, trust: trust,
+		policyChanged: make(chan struct{}, 1)}
 }
 
 // Module returns the package's routes, actions and message handlers.
@@ -53,6 +58,7 @@ func (c *Service) Module() core.Module {
 		Routes:  c.recoveredRoutes(),
 		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
 		Clock:   c.draftLosses,
+		Jobs:    []core.Job{{Name: "the copy of the policy", Run: c.copyPolicy}},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectForgotten: c.onForgotten,
 		},

@@ -79,11 +79,18 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 	if err != nil {
 		return order.ForgottenAnswer{}, err
 	}
+	return c.recoverState(ctx, gateway, held)
+}
+
+// recoverState is recoverFrom for a verified state. gateway is "" for the control plane's own copy.
+func (c *Service) recoverState(ctx context.Context, gateway string, held order.State) (order.ForgottenAnswer, error) {
 	var known bool
 	var b entry.RecoveredBody
 	c.View(func(s *state.State) {
 		known = s.Restored.Has(held.Position())
-		b = forgotten(s, &held, gateway, c.EarliestNow())
+		if !known {
+			b = forgotten(s, &held, gateway, c.EarliestNow())
+		}
 	})
 	if known {
 		return order.ForgottenAnswer{Taken: true}, nil
@@ -115,14 +122,17 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 		}
 		var drafts []core.Draft
 		if !s.Restored.Reserved.After(held.IssuedAt) || spent(s, &b) {
-			drafts = draftLoss(s, fmt.Sprintf("gateway %s has policy revision %d, which is missing from this audit log", gateway, held.Revision), now)
+			drafts = draftLoss(s, fmt.Sprintf("%s has policy revision %d, which is missing from this audit log", api.NameRecoverySource(gateway), held.Revision), now)
 		}
 		return append(drafts, core.Draft{Kind: entry.TypeRecovered, Body: b}), nil
 	})
 	if err != nil {
 		return order.ForgottenAnswer{}, err
 	}
-	if taken {
+	if taken && gateway == "" {
+		c.Alarm("a backup was restored, and newer changes were recovered from the copy of the policy; to review them, run: andon status",
+			"revision", held.Revision, "corrections", len(b.Corrections), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
+	} else if taken {
 		c.Alarm("a backup was restored, and newer changes were recovered from a gateway; to review them, run: andon status",
 			"gateway", gateway, "revision", held.Revision, "corrections", len(b.Corrections), "lists", len(b.Lists), "apps", len(b.Apps), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
 	}

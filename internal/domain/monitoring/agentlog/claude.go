@@ -76,6 +76,7 @@ func (l *sessionLog) addClaudeProgress(r *record, depth int) (ok bool) {
 // addClaudeMessage reads the calls in a message of the model.
 func (l *sessionLog) addClaudeMessage(r *record) (ok bool) {
 	var message struct {
+		ID      text           `json:"id"`
 		Content jsontext.Value `json:"content"`
 	}
 	if !decode(r.Message, &message) {
@@ -84,7 +85,7 @@ func (l *sessionLog) addClaudeMessage(r *record) (ok bool) {
 	if message.Content.Kind() == '"' {
 		return true
 	}
-	return forEach(message.Content, l.addClaudeBlock)
+	return forEach(message.Content, func(block *claudeBlock) bool { return l.addClaudeBlock(message.ID, block) })
 }
 
 type claudeBlock struct {
@@ -94,7 +95,7 @@ type claudeBlock struct {
 	Input jsontext.Value `json:"input"`
 }
 
-func (l *sessionLog) addClaudeBlock(block *claudeBlock) (ok bool) {
+func (l *sessionLog) addClaudeBlock(messageID text, block *claudeBlock) (ok bool) {
 	if block.Type != "tool_use" {
 		l.passOver("content/" + block.Type)
 		return true
@@ -102,6 +103,6 @@ func (l *sessionLog) addClaudeBlock(block *claudeBlock) (ok bool) {
 	if block.Name == "" || block.Input == nil {
 		return false
 	}
-	l.addCall(&toolcall.Call{ID: string(block.ID), Name: string(block.Name), Arguments: block.Input})
+	l.addCall(&toolcall.Call{ID: qualifyCallID(string(block.ID), string(messageID)), Name: string(block.Name), Arguments: block.Input})
 	return true
 }

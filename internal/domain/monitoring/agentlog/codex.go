@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"andon/correction"
@@ -16,7 +17,7 @@ import (
 type codexState struct {
 	hasHeader bool
 	script    uint64          // the key of the latest script, or 0
-	callIDs   map[uint64]bool // hashes
+	callIDs   map[uint64]int  // by a hash of the ID, how many calls have had it
 	commands  map[uint64]bool // hashes of the commands that scripts have spelled out
 	runs      map[uint64]int  // of `codex exec`, by a hash of the session
 }
@@ -92,7 +93,9 @@ func (l *sessionLog) addCodexItem(p *codexPayload) (ok bool) {
 	if strings.HasPrefix(string(p.Namespace), "mcp__") {
 		call.Name = strings.TrimSuffix(string(p.Namespace), "__") + "__" + call.Name
 	}
-	l.codex.callIDs[l.scanner.hash(call.ID)] = true
+	hashedID := l.scanner.hash(call.ID)
+	l.codex.callIDs[hashedID]++
+	call.ID = qualifyCallID(call.ID, strconv.Itoa(l.codex.callIDs[hashedID]))
 	if p.Type == "custom_tool_call" && call.Name == correction.ScriptTool {
 		l.addScript(call)
 	} else {
@@ -129,7 +132,7 @@ func (l *sessionLog) addCodexEvent(p *codexPayload) (ok bool) {
 		return true
 	}
 	id := string(cmp.Or(p.CallID, p.ID))
-	if p.Source == "user_shell" || l.codex.callIDs[l.scanner.hash(id)] {
+	if p.Source == "user_shell" || l.codex.callIDs[l.scanner.hash(id)] > 0 {
 		return true
 	}
 	var argv []string

@@ -90,7 +90,7 @@ func (l *sessionLog) addGeminiMessage(message *record) (ok bool) {
 			return false
 		}
 		l.setTime(call.Timestamp)
-		id := cmp.Or(string(call.ID), string(message.ID)+"/"+strconv.Itoa(position))
+		id := qualifyCallID(cmp.Or(string(call.ID), strconv.Itoa(position)), string(message.ID))
 		l.addCall(&toolcall.Call{ID: id, Name: string(call.Name), Arguments: call.Args})
 		return true
 	})

@@ -265,6 +265,21 @@ func TestScan_FindsLoops(t *testing.T) {
 	}
 }
 
+func TestScan_FindsALoopWhoseCallsShareOneID(t *testing.T) {
+	t.Parallel()
+	logs := map[string]string{"Codex": codexHeader("s1"), "Gemini CLI": geminiHeader}
+	for turn := range 20 {
+		logs["Codex"] += codexCall("call_0", "make")
+		logs["Claude Code"] += fmt.Sprintf(`{"type":"assistant","sessionId":"s1","message":{"id":"m%d","content":[{"type":"tool_use","id":"call_0","name":"Bash","input":{"command":"make"}}]}}`+"\n", turn)
+		logs["Gemini CLI"] += fmt.Sprintf(`{"id":"m%d","type":"gemini","toolCalls":[{"id":"call_0","name":"run_shell_command","args":{"command":"make"}}]}`+"\n", turn)
+	}
+	for agent, log := range logs {
+		t.Run(agent, func(t *testing.T) {
+			expectReport(t, scanLogs(t, map[string]string{"log.jsonl": log, "copy.jsonl": log}), 1, 20, 0, LoopRule)
+		})
+	}
+}
+
 func TestScan_CountsWhatItCannotRead(t *testing.T) {
 	t.Parallel()
 	log := claudeCall("s1", "a", destroy)

@@ -62,7 +62,7 @@ func (s *scanner) newLog(file logFile) *sessionLog {
 		time:    file.modified.UTC(),
 		calls:   map[uint64]bool{},
 		threads: map[uint64]*thread{},
-		codex:   codexState{callIDs: map[uint64]bool{}, commands: map[uint64]bool{}, runs: map[uint64]int{}},
+		codex:   codexState{callIDs: map[uint64]int{}, commands: map[uint64]bool{}, runs: map[uint64]int{}},
 	}
 }
 
@@ -86,6 +86,15 @@ func (l *sessionLog) startSession(id string) {
 func (l *sessionLog) noteFolder(folder string) {
 	l.folders.Working = cmp.Or(folder, l.folders.Working)
 	l.folders.Start = cmp.Or(l.folders.Start, folder)
+}
+
+// qualifyCallID adds the turn of a call to its ID. Some model servers give all calls one ID, so without the turn, the
+// repeated calls of a loop would look like copies of one call.
+func qualifyCallID(id, turn string) string {
+	if id == "" {
+		return ""
+	}
+	return turn + "/" + id
 }
 
 // addCall counts and checks a call, unless it is a copy of an earlier one.

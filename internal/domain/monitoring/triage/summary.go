@@ -135,12 +135,18 @@ var reportedHeadlines = map[string]string{
 	signaltype.ReportResearcher: "A researcher reported a problem",
 }
 
+// TitleRelapse returns the title of the case that Andon opens if an incident without cases is no longer contained.
+func TitleRelapse(id string) string { return "Requests of incident " + id + " are still served" }
+
 // DescribeAnonymously returns what the ledger knows of a case's Summary.AnonymousHeadline.
 func DescribeAnonymously(b *incident.Book, k *incident.Case) string {
 	if IsMarked(b, k) {
 		return "A confidential case needs attention"
 	}
 	signal := b.FindMainSignal(k)
+	if signal == nil && k.Title == TitleRelapse(k.Incident) {
+		return "The requests of a contained incident are served again"
+	}
 	if signal == nil {
 		return "An operator opened a case"
 	}
