@@ -80,7 +80,8 @@ func (x *exchange) addWindows(names []string, models []*catalog.Model) []wire.Li
 	_, reachesProviders := x.provider.transport.(upstream.HTTP)
 	var fetches []<-chan struct{}
 	for _, m := range models {
-		if e := m.Endpoint; reachesProviders && x.probe == nil && e.Host != nil && listPaths[e.Wire] != "" {
+		_, hasList := wires.FindModelList(m.Endpoint.Wire)
+		if e := m.Endpoint; reachesProviders && x.probe == nil && e.Host != nil && hasList {
 			fetches = append(fetches, e.Windows.Refresh(start, func(ctx context.Context) ([]byte, error) { return fetchModelList(ctx, e) }))
 		}
 	}
@@ -95,25 +96,20 @@ func (x *exchange) addWindows(names []string, models []*catalog.Model) []wire.Li
 	return listed
 }
 
-// listPaths has the list of models of each wire that gives context windows there.
-var listPaths = map[string]string{"all": "/v1/models", "openai": "/v1/models", "anthropic": "/v1/models", "gemini": "/v1beta/models"}
-
-// pageSizes has the queries for the largest page.
-var pageSizes = map[string]string{"anthropic": "?limit=1000", "gemini": "?pageSize=1000"}
-
 func fetchModelList(ctx context.Context, e *catalog.Endpoint) ([]byte, error) {
 	req := upstream.NewOutbound()
 	defer req.Free()
 	req.Host = e.Host
 	req.Credentials = e.Credentials
 	req.Method = http.MethodGet
-	req.Path = append(e.Host.AppendPath(req.Path, listPaths[e.Wire]), pageSizes[e.Wire]...)
+	asked, _ := wires.FindModelList(e.Wire)
+	req.Path = append(e.Host.AppendPath(req.Path, asked.Path), asked.Query...)
 	req.AddHeader("User-Agent", "andon-gateway")
-	if e.Wire == "anthropic" {
-		req.AddHeader("Anthropic-Version", "2023-06-01")
+	for name, value := range asked.Headers {
+		req.AddHeader(name, value)
 	}
 	if e.HasKey() {
-		e.AddKey(req, e.ChooseKey(nil), cmp.Or(wires.ByName(e.Wire), wires.ByName("openai")), listPaths[e.Wire])
+		e.AddKey(req, e.ChooseKey(nil), wires.ByName(asked.Wire), asked.Path)
 	}
 	status, list, err := upstream.Fetch(ctx, upstream.HTTP{}, req, modellist.MaxBytes)
 	if err == nil && status != http.StatusOK {

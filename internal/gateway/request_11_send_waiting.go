@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/wire/fault"
 	"andon/order"
@@ -156,7 +155,7 @@ func (g *Gateway) isFailedOver(c *call) bool {
 	now, _ := g.clock.Span()
 	var verdict correction.Verdict
 	g.current.Load().Policy.Decide(&request, now, &verdict)
-	return effect.IsFailover(verdict.Refused)
+	return slices.ContainsFunc(verdict.Refused, (*correction.Rule).IsFailover)
 }
 
 // noteAwake records that the gateway is running, and whether it has just been frozen, for example with its machine.

@@ -45,8 +45,8 @@ func TestHang_OutlastsARollingUpdate(t *testing.T) {
 			}
 		}
 		finish()
-		w.expectImpact(24, 36)
-		w.expectPatterns(w.run("status --all"), "36 requests, 24 errors")
+		w.expectImpact(0, 36) // The failover has moved the requests that were waiting.
+		w.expectPatterns(w.run("status --all"), "36 requests")
 		w.expectPatterns(w.run("cases show t-1"), `answer_within on the upstream\s+east`)
 		if hasGot(w.Alerts, "serves model big again") {
 			t.Error("the provider still hangs, but an alert says that it has recovered")

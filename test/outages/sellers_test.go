@@ -201,7 +201,7 @@ func TestSellers_StalledStreamsCountAndMayBeSentAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.expectText("the stream's end", string(events), "You can send the same request again now.")
+		w.expectText("the stream's end", string(events), "Send the request again.")
 		if impact := fetch(w, ops.Call(ops.GetOutageImpact, "t-1")); impact.Failed != 30 {
 			t.Errorf("the impact is %q, want 30 failed requests", impact.DescribeTotals())
 		}

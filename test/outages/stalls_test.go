@@ -49,7 +49,7 @@ func TestFailover_EndsStalledStreamsAndLetsFlowingOnesFinish(t *testing.T) {
 			}()
 			return got
 		}
-		flowing := read("tokens=200 interval=1s")
+		flowing := read("tokens=120 interval=1s")
 		w.east.Misbehave("big", sim.Behavior{Pause: time.Hour})
 		stalled := read("tokens=2")
 		finish := w.begin(48, stream)
@@ -73,7 +73,11 @@ func TestFailover_EndsStalledStreamsAndLetsFlowingOnesFinish(t *testing.T) {
 func TestStall_EmptyEventsAreNoProgress(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		provider := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		listener, err := bubble.Listen(t, ":80")
+		if err != nil {
+			t.Fatal(err)
+		}
+		provider := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			w.Header().Set("Content-Type", "text/event-stream")
 			io.WriteString(w, `data: {"choices":[{"index":0,"delta":{"tool_calls":[{"index":0,"id":"a","function":{"name":"search"}}]}}]}`+"\n\n")
@@ -83,9 +87,10 @@ func TestStall_EmptyEventsAreNoProgress(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 			}
 			io.WriteString(w, `data: {"choices":[{"index":0,"delta":{},"finish_reason":"tool_calls"}]}`+"\n\ndata: [DONE]\n\n")
-		}))
+		})}
+		go provider.Serve(listener)
 		defer provider.Close()
-		url := strings.Replace(provider.URL, "127.0.0.1", bubble.TestHost, 1)
+		url := "http://" + bubble.TestHost
 		config := "gateway:\n  upstreams: [{name: east, wire: openai, base_url: '" + url + "'}]\n  models: [{name: big, upstream: east}]\n"
 		w := &world{Installation: apptest.Start(t, apptest.Options{Config: config}), t: t}
 		w.keys = []string{w.CreateKey("acme"), w.CreateKey("globex")}

@@ -11,9 +11,10 @@ import (
 func TestControlKeepsFilesInTheStore(t *testing.T) {
 	watched := []string{"os", "io/ioutil", "path/filepath", "andon/internal/lib/durable", "andon/internal/lib/keyfile"}
 	harmless := []string{"os.Hostname", "os.ErrDeadlineExceeded", "durable.Suffix", "durable.Full"}
-	local := map[string]string{ // by package, the declaration that may use a file of this machine
-		"internal/control/records/reconcile": "OpenErasures",  // Its file must outlive a restored store.
-		"internal/control/state":             "identifyBuild", // It reads the running program.
+	local := map[string][]string{ // by package, the declarations that may use a file of this machine
+		// These files must outlive a restored store.
+		"internal/control/records/reconcile": {"OpenErasures", "findCopyPath", "RecoverPolicy", "writeCopy"},
+		"internal/control/state":             {"identifyBuild"}, // It reads the running program.
 	}
 	for dir, p := range typedPackages(t) {
 		if !isUnder(dir, "internal/control", "internal/domain/execution/delivery", "internal/lib/blob") {
@@ -23,9 +24,9 @@ func TestControlKeepsFilesInTheStore(t *testing.T) {
 			ast.Inspect(f, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.FuncDecl:
-					return local[dir] != n.Name.Name
+					return !slices.Contains(local[dir], n.Name.Name)
 				case *ast.ValueSpec:
-					return local[dir] != n.Names[0].Name
+					return !slices.Contains(local[dir], n.Names[0].Name)
 				case *ast.SelectorExpr:
 					if used := p.info.Uses[n.Sel]; used != nil && used.Pkg() != nil && slices.Contains(watched, used.Pkg().Path()) {
 						if name := used.Pkg().Name() + "." + used.Name(); !slices.Contains(harmless, name) {

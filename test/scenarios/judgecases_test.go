@@ -178,6 +178,16 @@ var judgeCases = []struct {
 		s.addCase(3, "big")
 		s.addTraffic(3, 4, "small", succeed)
 		s.addTraffic(4, 7, "small", fail)
+		for _, q := range slicesx.Filter(s.requests, (*request).hasFailed) {
+			q.attempts = append(q.attempts, attempt{target: s.world.findDeployment("big")})
+		}
+	}},
+	{"automatic fallback goes down and is still preferred", "useless automatic failover", func(s *sketch) {
+		s.addTraffic(2, 3, "big", fail)
+		s.addCase(3, "big")
+		s.addTraffic(3, 4, "small", succeed)
+		s.addTraffic(4, 7, "small", fail)
+		s.addCase(5, "small")
 	}},
 	{"stays verified", "false verdict", func(s *sketch) {
 		s.addFailover("small", fail)

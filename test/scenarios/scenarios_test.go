@@ -27,7 +27,7 @@ var (
 var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
 
 // sample has the seeds that make test-scenarios plays by default. They cover every kind of trouble, traffic and world.
-var sample = []uint64{1, 2, 3, 7, 9, 14, 16, 17, 18, 20, 22, 25, 32, 33, 36, 42, 50, 72, 158, 204, 282}
+var sample = []uint64{1, 2, 3, 7, 8, 9, 14, 16, 17, 18, 20, 22, 25, 26, 29, 32, 33, 36, 42, 50, 72, 158, 204, 282}
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()

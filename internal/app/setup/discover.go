@@ -17,6 +17,7 @@ import (
 	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -106,7 +107,7 @@ func (p *Provider) findUnlistedDefaults(listed []string) []string {
 	if p.Name == "perplexity" { // Its list has only the names for its Agent API.
 		return p.Models
 	}
-	if p.Name == "anthropic" { // It lists some models only by their snapshots, and serves each under its name without the date.
+	if p.Name == wires.Anthropic { // It lists some models only by their snapshots, and serves each under its name without the date.
 		return slicesx.Map(listed, func(name string) string {
 			family, _ := effect.SplitDate(name)
 			return family

@@ -15,6 +15,7 @@ import (
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
+	"andon/internal/wire/wires"
 )
 
 // conversion is the state of FromLiteLLM.
@@ -167,7 +168,7 @@ func (c *conversion) addUpstream(d *deployment) string {
 	p, host := d.provider, parseAddress(d.address.text)
 	u := settings.Upstream{Wire: d.wire(), BaseURL: cmp.Or(c.useVariable(d.address.variable), d.address.text),
 		Key: c.useVariable(c.keyVariable(d)), AnswerWithin: d.timeout}
-	if u.Wire == "anthropic" {
+	if u.Wire == wires.Anthropic {
 		u.InferenceGeo = c.resolve(d.params.Get("inference_geo")).text
 	}
 	if !isProviderAddress(d.address) {

@@ -87,3 +87,11 @@ func ExemptsModel(c *correction.Correction, m *Model) bool {
 	m.Describe(&q)
 	return Exempts(c.Except, &q)
 }
+
+// BlockModelsOf returns a block of all callers on the models that a correction covers.
+func BlockModelsOf(c *correction.Correction) correction.Correction {
+	return correction.Correction{
+		Kind: c.Kind, Fallback: c.Fallback, Params: correction.Params{Pin: c.Params.Pin, Cause: c.Params.Cause, Mode: "block"}, // These decide about origins.
+		Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown, OnlyNamed: c.Scope.OnlyNamed},
+	}
+}

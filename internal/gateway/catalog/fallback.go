@@ -74,5 +74,10 @@ func (m *Model) FailsOverFor(cause string) bool {
 	return m.CanFailOver() && slices.Contains(m.failover.causes, cause)
 }
 
-// Tracker returns the tracker of a model that can fail over. It is nil for a version that is not configured.
-func (m *Model) Tracker() *failover.Tracker { return m.failover.trackers[m.failoverTarget()] }
+// Tracker returns the model's tracker. It is nil if the model cannot fail over, and for a version that is not configured.
+func (m *Model) Tracker() *failover.Tracker {
+	if !m.CanFailOver() {
+		return nil
+	}
+	return m.failover.trackers[m.failoverTarget()]
+}

@@ -1,12 +1,12 @@
-package sensitive
+package sensitive_test
 
 import "testing"
 
-func TestCheckCard_ThirteenDigitsNeedAWordForACard(t *testing.T) {
+func TestCards_ThirteenDigitsNeedAWordForACard(t *testing.T) {
 	t.Parallel()
-	for before, want := range map[string]bool{`{"ean": "`: false, "Order ": false, "My Visa is ": true, `{"card_number": "`: true} {
-		if got := checkCard([]byte(before), []byte("4091091530084"), nil); got != want {
-			t.Errorf("after %q: got %t", before, got)
+	for before, isCard := range map[string]bool{`{"ean": "`: false, "Order ": false, "My Visa is ": true, `{"card_number": "`: true} {
+		if matched := findValues(t, before+"4091091530084", 7); isCard != (matched != "") {
+			t.Errorf("after %q: matched %q", before, matched)
 		}
 	}
 }

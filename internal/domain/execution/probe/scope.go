@@ -32,10 +32,7 @@ func newMatchers(c *correction.Correction, lists correction.Lists) (m matchers, 
 	whole := *c
 	whole.Returned = nil
 	m.scope = compile(whole)
-	m.models = compile(correction.Correction{
-		Kind: c.Kind, Fallback: c.Fallback, Params: correction.Params{Pin: c.Params.Pin, Cause: c.Params.Cause, Mode: "block"}, // These decide about origins.
-		Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown, OnlyNamed: c.Scope.OnlyNamed},
-	})
+	m.models = compile(effect.BlockModelsOf(c))
 	m.share = compile(correction.Correction{Share: c.Share})
 	for _, stage := range c.Returned {
 		m.stages = append(m.stages, compile(correction.Correction{Returned: []correction.Clause{stage}}))

@@ -52,6 +52,15 @@ func (d *distinct) merge(other distinct) {
 	}
 }
 
+// mergeErrors is merge for kinds of error. Gateways blame their key for a 403 only after other callers have failed too,
+// so a forbidden key begins as one kind and goes on as another.
+func (d *distinct) mergeErrors(other distinct) {
+	if d.first == "403" && other.first == "key_refused" || d.first == "key_refused" && other.first == "403" {
+		d.first, other.first = "key_refused", "key_refused"
+	}
+	d.merge(other)
+}
+
 // tally adds up the requests of a slot, or of several.
 type tally struct {
 	served    int64
@@ -69,7 +78,7 @@ func (t *tally) merge(other *tally) {
 	t.failed += other.failed
 	t.withdrawn += other.withdrawn
 	t.silent += other.silent
-	t.errors.merge(other.errors)
+	t.errors.mergeErrors(other.errors)
 	t.servedCallers.merge(other.servedCallers)
 	t.failedCallers.merge(other.failedCallers)
 }
@@ -134,7 +143,7 @@ func (h *History) AddFailure(f Failure) {
 		}
 		s.failedAsFallback[f.FallbackFor] += f.Count
 	}
-	s.errors.add(f.Error)
+	s.errors.mergeErrors(distinct{first: f.Error, isSet: true})
 	s.failedCallers.add(f.Caller)
 	noticed := f.At.Add(f.NoticedAfter)
 	if !noticed.Before(h.lastFailure) {
