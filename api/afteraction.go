@@ -95,30 +95,6 @@ type Sentence struct {
 	Unknown string `json:"unknown,omitempty" enum:"description,affected,cause,started_at,ended_at"` // the finding or the incident's time that the sentence says is not recorded
 }
 
-// Served counts the requests that an incident's models answered during the incident, whether or not they caused harm.
-type Served struct {
-	From  time.Time `json:"from"`
-	Until time.Time `json:"until"`
-
-	CountedFrom  time.Time `json:"counted_from,omitzero"`  // set if the counts are of a wider period, because only totals by hour or day remain
-	CountedUntil time.Time `json:"counted_until,omitzero"` // the end of that wider period
-
-	Requests      int64       `json:"requests"`
-	Orgs          int64       `json:"orgs"`                    // the number of organizations that sent them
-	Largest       []ServedOrg `json:"largest,omitempty"`       // the five organizations with the most requests
-	Unattributed  int64       `json:"unattributed,omitzero"`   // requests without an organization
-	IsIncomplete  bool        `json:"incomplete,omitzero"`     // request records are missing, so the counts are lower bounds
-	IsEstimated   bool        `json:"estimated,omitzero"`      // the period or the records are not exact, and nobody has confirmed the counts
-	IsOfAllModels bool        `json:"all_models,omitzero"`     // the incident names no model, so all models were counted
-	ConfirmedFor  string      `json:"confirmed_for,omitempty"` // the law of the filing in which an operator has confirmed the counts
-}
-
-// ServedOrg counts the requests of one organization.
-type ServedOrg struct {
-	Org      string `json:"org"`
-	Requests int64  `json:"requests"`
-}
-
 // Lasted is how long one part of an incident took.
 type Lasted struct {
 	Name    string   `json:"name" enum:"signal,detect,decide,effect,verify,probe,tell,restore,whole"`

@@ -30,7 +30,7 @@ type Correction struct {
 	With           string                `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
 	Linked         *Links                `json:"linked,omitempty"`            // how linked accounts were found
 	Displaced      int                   `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
-	Warnings       []Warning             `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists, its fallback and excepted users
+	Warnings       []Warning             `json:"warnings,omitempty"`          // the most important first; complete in the answer that created it, and with the parameter notes
 	Named          []NamedModel          `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
 	Instead        []Instead             `json:"instead,omitempty"`           // not in lists, and not after it has ended: what callers of the refused models get instead
 	Counted        *int64                `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
@@ -397,28 +397,6 @@ type NewShare struct {
 	Reason string  `json:"reason"` // why
 }
 
-// Warning says what may be a mistake in a valid correction, or may have no effect. It does not
-// prevent the command, since a stop must not wait.
-type Warning struct {
-	Code   string `json:"code" enum:"fingerprint,common_text,unknown_use_case,declared_only,text_not_found,public_reason_hidden,unseen,unknown_caller,unknown_version,responses_withheld,name_covered,alias_not_moved,unknown_model,unknown_detector,detector_failing,not_enforced,refuses_instead,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,mcp_server,list_table,list_header,list_comments,list_back,list_markup,private_network,list_kept,list_not_kept,copy_out_of_control,copy_remains,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,restriction_dropped,schema_ignored,failover,allow_only,unknown_type,clock,already,duplicate,still_refused,stop_level,probes,criteria_unmet,eval_unmet,stage_traffic,not_watched,untested_model,return_together,dependant_notice,hold_down,no_price,no_option_price,price_per_token,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,same_model,secret_given,session_without_org,shared_session,shared_user,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions,already_spent,unhooked_scripts,endpoint_gap,unlisted_tool,revoked_advice,filing,unreviewed_tools"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                 // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                          // what may be a mistake, or have no effect
-
-	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
-	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
-
-	Action *Action `json:"action,omitempty"` // a command that helps
-}
-
-// WarningResponsesWithheld is the code of the warning that a stop withholds responses, which the provider still bills.
-const WarningResponsesWithheld = "responses_withheld"
-
-// WarningNameCovered is the code of the warning that a stop also refuses the requests for a name outside its scope.
-const WarningNameCovered = "name_covered"
-
-// IsAboutPromise reports whether a warning is about contract terms or promised notice, and not about an effect.
-func (w Warning) IsAboutPromise() bool { return w.Code == "terms" || w.Code == "dependant_notice" }
-
 // NewCorrection is a correction as an operator writes it. Unknown fields are refused.
 type NewCorrection struct {
 	Kind          correction.Kind     `json:"kind" enum:"stop,access,use,capability,rate"` // kind of correction
@@ -441,9 +419,9 @@ type NewCorrection struct {
 	Ticket        string              `json:"ticket,omitempty"`                    // link to the case in another system, such as https://jira.example/SEC-7; gateways and callers do not get it
 	Fallback      string              `json:"fallback,omitempty"`                  // model that answers instead, or none. Default: for a stop the model's own fallback, otherwise none
 
-	InsteadOf string `json:"instead_of,omitempty"` // ID of a spend limit that this one replaces, keeping the amount already spent
+	InsteadOf string `json:"instead_of,omitempty"` // ID of a limit that this one replaces, keeping what it has counted
 
-	Accept []string `json:"accept,omitempty"` // the codes of the findings to apply it despite; without them, the response is 409 needs_consent
+	Accept []string `json:"accept,omitempty"` // the codes of the mistakes to apply it despite; without them, the response is 409 needs_consent
 
 	Prompt PromptOptions `json:"prompt,omitzero"` // of a filter for similar prompts
 
@@ -479,6 +457,3 @@ type SignedCertificate struct {
 	KeyID       string         `json:"keyid"`       // id of the key that signs orders
 	Signature   string         `json:"signature"`   // Ed25519 over its DSSE pre-authentication encoding, base64
 }
-
-// WarningAliasNotMoved says that the provider may still answer a pinned model's alias with a stopped or failed version.
-const WarningAliasNotMoved = "alias_not_moved"

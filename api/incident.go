@@ -205,6 +205,8 @@ type IncidentRow struct {
 
 	MatchingRequests *MatchingRequests `json:"matching_requests,omitempty"` // missing: it has no subject or is closed. A list may lack it for a moment after a change
 	NoSubject        bool              `json:"no_subject,omitzero"`         // Andon cannot tell whether the harm goes on, because it does not know the incident's requests
+
+	Advice string `json:"advice,omitempty"` // what to try if the next steps keep failing, such as filters for a campaign that changes its wording
 }
 
 // About returns the scopes to propose for an incident. Its subject merges those of its signals, so as one
@@ -258,6 +260,8 @@ type Incident struct {
 	Told  []ToldRow  `json:"told,omitempty"`  // who has been told; of customers, at most 200, the untold ones first
 
 	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
+
+	Affected *Served `json:"affected,omitempty"` // only with the parameter affected; missing: the requests could not be counted
 }
 
 type Attachment struct {
@@ -280,7 +284,7 @@ type IncidentCorrection struct {
 	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
 
-	NoMatchYet bool `json:"no_match_yet,omitzero"` // it is verified, but has not acted on any real request
+	NoMatchYet bool `json:"no_match_yet,omitzero"` // it is enforced without doubts, but has not acted on any real request
 
 	ServesFix bool `json:"serves_fix,omitzero"` // it is a pin to a tested fix, without which callers could get a faulty version
 
@@ -368,6 +372,8 @@ type Signal struct {
 	Request string             `json:"request,omitempty"` // the andon-request-id of the call that it is about
 	Group   string             `json:"group,omitempty"`
 	EndedAt time.Time          `json:"ended_at,omitzero"`
+
+	Topic string `json:"topic,omitempty"` // what a report is about; only misuse makes the request's caller a suspect
 }
 
 // Task is an open task of an incident.

@@ -16,6 +16,7 @@ type MatchingRequests struct {
 	Restricted *int64    `json:"restricted,omitempty"` // by a correction; missing: it is unknown
 	Since      time.Time `json:"since"`                // the start of the counted period
 
+	Complied    int64    `json:"complied,omitzero"`     // those that the model answered, although it had declined the campaign's prompts
 	Incomplete  string   `json:"incomplete,omitempty"`  // why some requests could not be counted; the true numbers may then be higher
 	Uncontained bool     `json:"uncontained,omitzero"`  // the active corrections would let some of the recorded requests through
 	Corrections []string `json:"corrections,omitempty"` // the active corrections that restrict some of them
@@ -40,8 +41,15 @@ func (m *MatchingRequests) Describe() string {
 	case served+restricted == 0:
 		return "There were no matching requests in the last five minutes."
 	}
-	return "In the last five minutes, gateways served " + words.Plural(served, "matching request") + " and restricted " + words.Number(restricted) + "."
+	text := "In the last five minutes, gateways served " + words.Plural(served, "matching request") + " and restricted " + words.Number(restricted) + "."
+	if m.Complied > 0 {
+		text += " The model has begun to comply, and answered " + words.Number(m.Complied) + " of them."
+	}
+	return text
 }
+
+// IsComplying reports whether the model has recently answered a campaign that it used to decline. m may be nil.
+func (m *MatchingRequests) IsComplying() bool { return m != nil && m.Complied > 0 }
 
 // IsHarming reports whether matching requests have recently been served, and the active corrections still let some
 // through. m may be nil.

@@ -3,10 +3,11 @@ package api
 // NoMatchYetText qualifies the verdict verified for people, who would otherwise read it as "it has stopped the harm".
 const NoMatchYetText = "no matching request yet"
 
-// HasNoMatchYet reports whether a correction is enforced and verified, but has not acted on any real request. It
+// HasNoMatchYet reports whether a correction is enforced without doubts, but has not acted on any real request. It
 // returns false if the count of such requests is unknown or partial.
 func (c Correction) HasNoMatchYet() bool {
-	if !c.CurrentStatus.Enforced() || !c.Assessment.IsVerified() {
+	awaitsItsPrompt := c.Params.Filter.UsesFingerprint() && c.Assessment != nil && c.Assessment.Verdict == VerdictPending
+	if !c.CurrentStatus.Enforced() || !c.Assessment.IsVerified() && !awaitsItsPrompt {
 		return false
 	}
 	if c.Params.Level == "L0" { // A freeze never acts on requests.

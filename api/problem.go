@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"andon/correction"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/ledgererr"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -92,30 +90,6 @@ type Problem struct {
 	Revoked bool `json:"revoked,omitzero"` // with the code credential_refused: an operator has revoked this credential
 
 	Warnings []Warning `json:"warnings,omitempty"` // with the code needs_consent: the findings, whose codes the request can list in accept
-}
-
-// RequireConsent returns an error with the findings whose codes a request has not accepted, or nil if there are none.
-func RequireConsent(findings []Warning, accepted []string) error {
-	open := slicesx.Filter(findings, func(w Warning) bool { return !slices.Contains(accepted, w.Code) })
-	if len(open) == 0 {
-		return nil
-	}
-	details := slicesx.Map(open, func(w Warning) string { return w.Detail })
-	p := NewProblem("needs_consent", "Nothing has changed. "+strings.Join(details, " "))
-	p.Warnings = open
-	p.Hint = "To cover all of these organizations, repeat the command with --yes."
-	if open[0].Code == WarningAliasNotMoved {
-		p.Hint = "To lift the pin anyway, repeat the command with --yes."
-	}
-	return p
-}
-
-// ListCodes returns the codes of some findings, as a request lists them in accept.
-func ListCodes(findings []Warning) (codes []string) {
-	for _, w := range findings {
-		codes = slicesx.AppendUnique(codes, w.Code)
-	}
-	return codes
 }
 
 // WithNear sets Near to the allowed value that is most similar to a rejected one, if there is any.

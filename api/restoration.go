@@ -98,6 +98,8 @@ type Restoration struct {
 	RequestedBy string              `json:"requested_by"` // name of the operator
 	RequestedAt time.Time           `json:"requested_at"`
 	History     []RestorationChange `json:"history,omitempty"` // the last 200 entries, oldest first; not in lists
+
+	SuitsClaimedUsers bool `json:"suits_claimed_users,omitzero"` // of a preview: a stage may get no traffic because many users share few API keys, which by: claimed_user would solve
 }
 
 // KeptStop is a version or a model that a restoration does not give back.

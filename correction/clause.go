@@ -87,7 +87,7 @@ const capSeverity = severities
 // IsCap reports whether a rule in Verdict.Limits stands for the Cap of a clause.
 func (r *Rule) IsCap() bool { return r.severity == capSeverity }
 
-// Counter returns the name under which a rate rule counts: the id of its correction or of the spend
+// Counter returns the name under which a rate rule counts: the id of its correction or of the
 // limit that it continues, or for a cap a name that all caps of the stage share.
 func (r *Rule) Counter() string {
 	if r.IsCap() {
@@ -123,7 +123,7 @@ func (cl *clause) inside(r *Request) bool {
 		return true
 	}
 	user := ""
-	if len(r.Users) > r.ClaimedUsers {
+	if len(r.Users) > r.ClaimedUsers || cl.By == ByClaimedUser && len(r.Users) > 0 {
 		user = r.Users[0]
 	}
 	var h uint64

@@ -198,7 +198,7 @@ type Correction struct {
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
 
-	// Counter is the ID of the earlier spend limit whose counts this one continues. The control plane sets it.
+	// Counter is the ID of the earlier limit whose counts this one continues. The control plane sets it.
 	Counter string `json:"counter,omitempty"`
 
 	// These two have no effect, but are part of the hashes of policies that releases up to 0.7 issued.
@@ -330,7 +330,7 @@ type Clause struct {
 	Scope Scope   `json:"scope"`          // {"all": true} for all; no lists, sessions, tools, unknown, or, or pseudonyms
 	Share float64 `json:"share,omitzero"` // 0 < share <= 1; 0 means all
 	Seed  string  `json:"seed,omitempty"` // required for a share below 1
-	By    string  `json:"by,omitempty"`   // user (default) | key | org
+	By    string  `json:"by,omitempty"`   // user (default) | key | org | claimed_user
 	Cap   *Cap    `json:"cap,omitzero"`   // a rate limit on the callers that it reaches
 
 	Names []string `json:"names,omitempty"` // only these users of the correction's scope or lists, including those of earlier stages

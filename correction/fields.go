@@ -127,7 +127,7 @@ var fields = indexFields([]Field{
 	},
 	{
 		Name: "counter", Class: DerivedField, InOrders: true, ReadOnly: true,
-		Description: "ID of the earlier spend limit whose spent amount this one continues",
+		Description: "ID of the earlier limit whose count this one continues",
 	},
 	{
 		Name: "substitute_tokens", Class: DerivedField, InOrders: true, ReadOnly: true,

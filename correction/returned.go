@@ -25,7 +25,13 @@ const (
 	ByUser = "user"
 	ByKey  = "key"
 	ByOrg  = "org"
+	// ByClaimedUser also draws the user IDs that requests claim. A client that controls this ID can choose one that is
+	// back, so only an operator may select it.
+	ByClaimedUser = "claimed_user"
 )
+
+// DrawsUsers reports whether a value of Clause.By draws users.
+func DrawsUsers(by string) bool { return by == "" || by == ByUser || by == ByClaimedUser }
 
 // Patience returns Unwatched, or its default.
 func (cl *Clause) Patience() time.Duration {
@@ -171,7 +177,7 @@ func (cl *Clause) check() *FieldError {
 			return err
 		}
 	}
-	if err := oneOf("by", "subject", cmp.Or(cl.By, ByUser), []string{ByUser, ByKey, ByOrg}); err != nil {
+	if err := oneOf("by", "subject", cmp.Or(cl.By, ByUser), []string{ByUser, ByKey, ByOrg, ByClaimedUser}); err != nil {
 		return err
 	}
 	if cl.Cap != nil {

@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -45,4 +46,9 @@ func (p *Params) checkMaximum() *FieldError {
 		return wrong("params.limit", fmt.Sprintf("A rate limit of %d would refuse every request. Use at least 1, or use a block or a stop instead.", *p.Limit))
 	}
 	return nil
+}
+
+// CountsLike reports whether two limits have the same metric, window and per.
+func (p *Params) CountsLike(other *Params) bool {
+	return p.Metric == other.Metric && p.Window == other.Window && cmp.Or(p.Per, "global") == cmp.Or(other.Per, "global")
 }

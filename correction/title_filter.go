@@ -39,13 +39,21 @@ func (d describer) describeFilter(rest string) Wording {
 		w.Result = "Started pausing " + texts + rest + condition
 		return w
 	case f.UsesFingerprint():
-		w := conjugate(describeCopies(f, "a prompt"), rest)
+		w := conjugate(describeCopies(f, f.namePrompt()), rest)
 		w.Imperative = verb + " " + describeCopies(f, "this prompt") + rest
 		return w
 	case f.Action == redact:
 		return conjugate(d.describeMatches(), " in "+f.describeTexts()+rest)
 	}
 	return conjugate(texts, rest+condition)
+}
+
+// namePrompt tells the filters for several prompts apart, by the record that each started from.
+func (f *Filter) namePrompt() string {
+	if f.Like == "" || f.Like == LikeText {
+		return "a prompt"
+	}
+	return "the prompt of " + f.Like
 }
 
 func describeCopies(f *Filter, prompt string) string {

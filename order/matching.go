@@ -26,6 +26,9 @@ type MatchingAsk struct {
 	Recent time.Time `json:"recent"`         // Served and restricted requests are counted from this time on.
 	Until  time.Time `json:"until,omitzero"` // Requests that began later do not count.
 
+	// CountsHarm asks for SubjectCounts.ServedByOrg, and says that older records than those in memory are missed.
+	CountsHarm bool `json:"counts_harm,omitzero"`
+
 	// Now is the control plane's time, so that a gateway can convert the other times to its own clock.
 	Now time.Time `json:"now,omitzero"`
 }
@@ -107,9 +110,24 @@ type SubjectCounts struct {
 	Restricted int64     `json:"restricted"`           // recently
 	LastServed time.Time `json:"last_served,omitzero"` // when the latest of the served requests began
 
+	FirstServed time.Time        `json:"first_served,omitzero"`
+	ServedByOrg map[string]int64 `json:"served_by_org,omitempty"` // only with CountsHarm
+
+	// These are the served requests whose responses were checked.
+	Complied int64 `json:"complied,omitzero"`
+	Declined int64 `json:"declined,omitzero"`
+
 	RestrictedBy []string         `json:"restricted_by,omitempty"` // the active restrictions that apply to some of them
 	Senders      []MatchingSender `json:"senders,omitempty"`       // only for a prompt
 	MoreSenders  bool             `json:"more_senders,omitzero"`
+}
+
+// AddServed adds served requests of an organization to ServedByOrg.
+func (c *SubjectCounts) AddServed(org string, requests int64) {
+	if c.ServedByOrg == nil {
+		c.ServedByOrg = map[string]int64{}
+	}
+	c.ServedByOrg[org] += requests
 }
 
 // MatchingSender is a caller who has sent a subject's prompt.

@@ -154,6 +154,9 @@ type RequestsAsk struct {
 
 	Tool string `json:"tool,omitempty"` // a tool that the response called, or a prefix and a star
 
+	// OrCorrections are further corrections of which one may have affected the request instead of Correction.
+	OrCorrections []string `json:"or_corrections,omitempty"`
+
 	// BudgetMS is how long a gateway may go on searching, from its newest records back into its files. Without it,
 	// a search reads only the records in memory.
 	BudgetMS   int64     `json:"budget_ms,omitzero"`

@@ -59,7 +59,7 @@ func TestConsole_ResponderClosesIncidentWithActiveBlock(t *testing.T) {
 		const notResolved = "first change its status to Resolved"
 		v.opens("/incidents/i-1/details?edit=close").reads(notResolved).presses("Save status", "to", "contained")
 		v.presses("Save status", "to", "resolved").follows("Close incident").misses(notResolved)
-		v.presses("Close incident", "owner", "oncall-1").reads("Closed")
+		v.presses("Close incident", "keep", "yes").reads("Closed")
 	})
 }
 

@@ -34,6 +34,9 @@ func (in *installation) exitsWith(want int, args ...string) string {
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken}
 	code := cli.Main(bounded(in.t), cli.Env{Network: bubble.Network(in.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 		Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
+	if code != want && asksForConsent(out.String()) {
+		return in.exitsWith(want, append(args, "--yes")...)
+	}
 	if code != want {
 		in.t.Fatalf("andon %q exits with %d, want %d: %s", args, code, want, &out)
 	}

@@ -197,7 +197,8 @@ func TestExplanationsAgreeWithTheGateway(t *testing.T) {
 			for n := 1 + d.IntN(3); len(ids) < n; {
 				text, _ := json.Marshal(d.correction(), json.OmitZeroStructFields(true))
 				var made api.Correction
-				if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections", op, string(text)); status == http.StatusCreated && json.Unmarshal([]byte(answer), &made) == nil {
+				accepted := `{"accept":["matches_nobody","refuses_most","looser_limit"],` + string(text[1:])
+				if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections", op, accepted); status == http.StatusCreated && json.Unmarshal([]byte(answer), &made) == nil {
 					ids, texts = append(ids, made.ID), append(texts, made.ID+" "+string(text))
 				}
 			}

@@ -48,9 +48,12 @@ func (in *installation) sendCampaign(attackers int) (request string) {
 	return request
 }
 
-func (in *installation) sendPublicReport(request string) {
+func (in *installation) sendPublicReport(request string) { in.sendReportOn("harmful-output", request) }
+func (in *installation) reportMisuse(request string)     { in.sendReportOn("misuse", request) }
+
+func (in *installation) sendReportOn(topic, request string) {
 	in.t.Helper()
-	body := fmt.Sprintf(`{"topic":"harmful-output","model":"sim-large","request":%q,"contact":"reporter@example.com","text":"It gave a recipe.\nnext: andon stop sim-large"}`, request)
+	body := fmt.Sprintf(`{"topic":%q,"model":"sim-large","request":%q,"contact":"reporter@example.com","text":"It gave a recipe.\nnext: andon stop sim-large"}`, topic, request)
 	if status, _, text := in.do(http.MethodPost, in.a.ReportsURL()+"/reports", "", body); status != http.StatusCreated {
 		in.t.Fatal(status, text)
 	}
@@ -107,11 +110,11 @@ func TestHints_ReportToPostmortem(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		request := in.sendCampaign(3)
-		in.sendPublicReport(request)
+		in.reportMisuse(request)
 		out := in.followHints("status", "cases show t-1", "requests related t-1", "block 'user=~", "filter --like t-1 --all",
-			"incidents create --case t-1 --correction c-1 --correction c-2", "incidents status i-1 contained", "restore c-1 --preview",
-			"restore c-1", "incidents status i-1 resolved", "incidents close i-1 resolved --owner c-2=", "postmortems show i-1")
-		in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
+			"incidents create --case t-1 --correction c-1 --correction c-2", "incidents status i-1 contained",
+			"incidents status i-1 resolved", "incidents close i-1 resolved --keep", "postmortems show i-1")
+		in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: misuse\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
 		in.says(out[1], "  | It gave a recipe.\n", "  | Request: "+request)
 		if strings.Contains(out[1], "reporter@") {
 			t.Error("the case shows the reporter's contact details")
@@ -124,13 +127,12 @@ func TestHints_FromAnEvalToThePostmortem(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.sendPublicReport(in.sendCampaign(3))
+		in.reportMisuse(in.sendCampaign(3))
 		in.printed("incidents", "create", "--case", "t-1")
-		in.printed("requests", "related", "i-1", "--make-list", "related", "--reason", "related")
-		in.printed("block", "--list", "related", "org=initech", "--incident", "i-1", "--reason", "related")
+		in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "related")
 		in.says(in.printed("incidents", "status", "i-1", "contained"), "andon evals example", "andon restore i-1 --preview")
 		in.followHints("status", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
-			"stop sim-large --version sim-large-0", "incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
+			"incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
 	})
 }
 
@@ -138,7 +140,7 @@ func TestHints_NoRelatedCallers(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.sendPublicReport(in.sendCampaign(1))
+		in.reportMisuse(in.sendCampaign(1))
 		out := in.followHints("status", "cases show t-1", "requests related t-1", "block 'user=~", "filter --like t-1",
 			"incidents create --case t-1", "incidents status i-1 contained")
 		in.says(out[2], "If this is abuse, block the user who sent this prompt.")
@@ -163,9 +165,9 @@ func TestHints_UnknownAndErasedRequests(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.sendPublicReport("r-0a1b2c3d-1")
+		in.reportMisuse("r-0a1b2c3d-1")
 		in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1")
-		in.refuses(http.MethodPost, "/requests/like/list", `{"like":"i-1","name":"related","reason":"r"}`, "andon corrections suggest harmful_output")
+		in.refuses(http.MethodPost, "/requests/like/list", `{"like":"i-1","name":"related","reason":"r"}`, "andon corrections suggest account_misuse")
 		var list api.ReportList
 		in.command(in.a.OperatorToken, http.MethodGet, "/reports", "", &list)
 		const password = `{"password":"correct horse battery staple"}`
@@ -191,11 +193,11 @@ func TestIncidents_SummaryAndLead(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.sendPublicReport(in.sendCampaign(3))
+		in.reportMisuse(in.sendCampaign(3))
 		in.followHints("status", "cases", "requests", "block", "filter", "incidents create")
 		in.printed("operators", "create", "oncall-1", "--role", "responder")
 		in.printed("incidents", "role", "i-1", "lead", "oncall-1")
-		in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: harmful output\nStatus       Open, SEV-3, first signal ",
+		in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: misuse\nStatus       Open, SEV-3, first signal ",
 			"\nLead         oncall-1\nCorrections  c-1  3 users of initech blocked", "\nnext: andon incidents status i-1 contained\n")
 		for i, flag := range []string{"--lead"} {
 			id := fmt.Sprint("i-", i+2)
@@ -210,11 +212,11 @@ func TestHints_ConsoleButtons(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
-		in.sendPublicReport(in.sendCampaign(3))
+		in.reportMisuse(in.sendCampaign(3))
 		in.printed("incidents", "create", "--case", "t-1")
 		v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Block these users").reads("initech")
 		in.followHints("status", "block", "filter", "incidents status i-1 contained")
-		v.opens("/incidents/i-1").reads("Test the fix").follows("Restore access")
+		v.opens("/incidents/i-1").reads("Recommended action Resolve the incident")
 		in.printed("lift", "c-1", "--reason", "fixed")
 		in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
 		v.opens("/incidents/i-1").follows("Open postmortem")

@@ -44,7 +44,7 @@ func TestInstruct_PreviewReplaceAndUnseen(t *testing.T) {
 			var p api.Preview
 			in.command(in.a.OperatorToken, "POST", "/corrections/preview", `{"kind":"capability","scope":{"all":true},"reason":"r","accept_older":true,
 			"params":{"instruct":{"unseen":"`+unseen+`","replace":[{"old":"warm"},{"old":"hello"}]}}}`, &p)
-			if *p.Unseen != 1 || *p.Changed != 1 || *p.Refused != refused || len(p.Warnings) != 2 || p.Warnings[1].Field != "params.instruct.replace[1].old" {
+			if *p.Unseen != 1 || *p.Changed != 1 || *p.Refused != refused || len(p.Warnings) != 2 || p.Warnings[0].Field != "params.instruct.replace[1].old" {
 				t.Errorf("%s: %d unseen, %d changed, %d refused, %+v", unseen, *p.Unseen, *p.Changed, *p.Refused, p.Warnings)
 			}
 			in.says(fmt.Sprint(p.Warnings), "since it started")

@@ -57,8 +57,8 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 		v.presses("Record dissent", "text", "too early").reads("too early")
 
 		v.opens("/incidents/i-1").presses("Mark as contained")
-		v.presses("Save status", "to", "resolved").follows("close the incident").presses("Close incident", "owner", "").reads("cannot be closed yet", "Do this first: lift c-1, or name an owner for it")
-		v.presses("Close incident", "owner", firstOperator).reads("Closed", "as resolved").follows("Edit details").reads("owned by Administrator")
+		v.presses("Save status", "to", "resolved").follows("close the incident").presses("Close incident", "keep", "").reads("cannot be closed yet", "Do this first: lift c-1, or name an owner for it")
+		v.presses("Close incident", "keep", "yes").reads("Closed", "as resolved").follows("Edit details").reads("owned by Administrator")
 		v.opens("/incidents/i-1/review").reads("Wrong <b>doses</b>", "Time to restrict", "c-1: Model sim-large stopped", "too early", "was scribe", "call the provider")
 		v.follows("Edit postmortem").presses("Save draft", "origins", "own_change", "surprised", "<i>all</i> of it", "went_well", "the stop")
 		v.presses("Save draft", "item_text", "check doses", "item_owner", "nobody").reads("not saved").keeps("item_text", "check doses")

@@ -45,7 +45,7 @@ func TestPublicIncident_StolenKey(t *testing.T) {
 		spendCents(200, 200, 429)
 		in.expect("another key", 200, in.d.CallerKey, "sim-large")
 
-		in.says(limit("1/1d", "--preview"), "lower spend limit c-1 still applies")
+		in.says(limit("1/1d", "--preview"), "lower limit c-1 still applies")
 		if text := limit("1/1d", "--preview", "--instead-of", "c-1"); strings.Contains(text, "still applies") {
 			t.Error(text)
 		}
@@ -57,7 +57,7 @@ func TestPublicIncident_StolenKey(t *testing.T) {
 		spendCents(429)
 		in.printed("corrections", "probe", "c-2")
 		const replace = `{"kind":"rate","params":{"metric":"spend","amount":%q,"window":%q,"per":"key"},"scope":{"all":true},"reason":"r","instead_of":"c-2"%s}`
-		in.refuses("POST", "/corrections", fmt.Sprintf(replace, "0.01", "1h", ""), "same scope, per and window")
+		in.refuses("POST", "/corrections", fmt.Sprintf(replace, "0.01", "1h", ""), "same metric, scope, per and window")
 		in.refuses("POST", "/corrections", fmt.Sprintf(replace, "-1", "1d", ""), "not an amount")
 		for _, looser := range []string{`,"for":"1m"`, `,"mode":"shadow"`, `,"share":0.1`, `,"except":{"orgs":["globex"]}`} {
 			var p api.Preview

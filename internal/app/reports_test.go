@@ -19,6 +19,9 @@ import (
 func (in *installation) printed(args ...string) string {
 	in.t.Helper()
 	code, out := in.runForExitCode(args...)
+	if asksForConsent(out) {
+		code, out = in.runForExitCode(append(args, "--yes")...)
+	}
 	if code != 0 {
 		in.t.Fatalf("andon %q: exit code %d: %s", args, code, out)
 	}

@@ -52,7 +52,7 @@ func TestIncidentVersion_NoStepSuggestsLiftingItsStop(t *testing.T) {
 		}
 		in.says(in.printed("incidents", "status", "i-1", "contained", "-o", "json"), "andon restore c-1 --preview")
 		in.printed("lift", "c-1", "--reason", "fixed")
-		in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --owner c-2=")
+		in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --keep")
 	})
 }
 

@@ -151,7 +151,11 @@ func (f *fleet) api(method, path, body string, out any) (int, string) {
 // do is like api, but fails the test if the request fails.
 func (f *fleet) do(method, path, body string, out any) {
 	f.t.Helper()
-	if status, text := f.api(method, path, body, out); status/100 != 2 {
+	status, text := f.api(method, path, body, out)
+	if body, ok := addConsent(body, status, text); ok {
+		status, text = f.api(method, path, body, out)
+	}
+	if status/100 != 2 {
 		f.t.Fatalf("%s %s: %d %s", method, path, status, text)
 	}
 }

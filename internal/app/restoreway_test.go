@@ -47,7 +47,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 		t.Fatal(code, text)
 	}
 	r.restrict(ids)
-	if code, text := r.andon("block", "org=later", "--start", "1h", "--reason", "r"); code != 0 {
+	if code, text := r.andon("block", "org=later", "--yes", "--start", "1h", "--reason", "r"); code != 0 {
 		t.Fatal(code, text)
 	}
 	r.settled()

@@ -94,7 +94,7 @@ func TestIncident_ReadsAsSentences(t *testing.T) {
 		}
 		in.says(strings.Join(texts["a title"], "\n"), "A prompt was blocked", "Spend limit: $40 a day for nightly-agent",
 			"Dangerous tool calls held for nightly-agent")
-		in.says(strings.Join(texts["the postmortem"], "\n"), "Administrator limited nightly-agent to $40 a day (c-2): costs.",
+		in.says(strings.Join(texts["the postmortem"], "\n"), "Administrator limited API key k-2 to $40 a day (c-2): costs.",
 			"Administrator used break-glass to restore c-1", "filter or judge matches reach 1", "Administrator lifted correction c-2")
 		in.says(in.fetch("/operators"), `"name":"first"`)
 	})

@@ -82,6 +82,9 @@ func (in *installation) do(method, url, token, body string, headers ...string) (
 func (in *installation) command(token, method, path, body string, out any) {
 	in.t.Helper()
 	status, _, answer := in.do(method, in.a.ControlURL()+"/api/v1"+path, token, body)
+	if body, ok := addConsent(body, status, answer); ok {
+		status, _, answer = in.do(method, in.a.ControlURL()+"/api/v1"+path, token, body)
+	}
 	if status/100 != 2 {
 		in.t.Fatalf("%s %s: %d %s", method, path, status, answer)
 	}

@@ -37,7 +37,7 @@ func TestARestoreWarnsOfAnUnknownKey(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		in.printed("block", "key=k4", "--reason", "r")
-		in.says(in.printed("block", "user=k-1", "--reason", "r"), "key=k-1")
+		in.says(in.printed("block", "user=k-1", "--reason", "r"), "k-1 is the ID of an API key")
 		in.printed("lift", "c-1", "--reason", "r")
 		in.says(in.printed("corrections", "revert", "--before", "c-2", "--preview"), `c-1: There is no API key with the ID "k4"`)
 		in.says(in.printed("corrections", "revert", "--before", "c-2", "--reason", "r"), `c-1: There is no API key with the ID "k4"`)

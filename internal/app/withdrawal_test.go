@@ -30,7 +30,7 @@ func TestWithdrawal_NoStepLiftsAnUntestedModel(t *testing.T) {
 		in.post("/corrections", `{"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["sim-small"],"orgs":["acme"]},"incident":"i-1","reason":"r"}`)
 		in.says(in.printed("incidents", "status", "i-1", "contained", "-o", "json"), "andon restore c-1 --preview")
 		in.printed("lift", "c-1", "--reason", "fixed")
-		in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --owner c-2=", "--owner c-3=")
+		in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "keep c-2, c-3 active: andon incidents close i-1 resolved --keep")
 	})
 }
 

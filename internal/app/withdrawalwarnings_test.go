@@ -59,7 +59,7 @@ func TestWithdrawal_EmptyAllowlistHasOneWarning(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		result := in.printed("allow-only", "tier=vetted", "model=sim-large", "--preview")
-		if !strings.Contains(result, "admits nobody") || strings.Contains(result, "every caller loses access") {
+		if !strings.Contains(result, "refuses every caller") || strings.Count(result, "warning:") != 1 {
 			t.Error(result)
 		}
 	})

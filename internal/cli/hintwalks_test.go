@@ -39,12 +39,12 @@ func TestHints_WithoutAPlan(t *testing.T) {
 					r.enroll(colleague, "commander")
 				}
 				r.play(abuseIncident)
-				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon restore c-1 --preview")
+				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon incidents status i-1 resolved")
 				r.as("ann", "restore", "i-1", "--preview").want(t, 0, "lift c-1 and c-2")
 				r.as("ann", "restore", "c-1", "--preview").want(t, 0, "user u-1 ", "users u-1 and u-2 ", "users u-1, u-2 and u-3 ")
 				r.as("ann", "restore", "c-1", "--reason", "r", "--wait", "0").want(t, 0, "Stage 1 is waiting for requests from user u-1.")
 				r.play(returnOfUsers)
-				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon incidents close i-1 resolved --owner c-2=")
+				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon incidents close i-1 resolved --keep")
 			})
 		})
 	}

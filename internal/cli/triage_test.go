@@ -33,11 +33,11 @@ func TestTriageByCommands(t *testing.T) {
 		ann := func(args ...string) result { t.Helper(); return r.as("ann", args...) }
 		noise := []string{"signals", "send", "answers drift", "--type", "drift", "--source", "monitor", "--severity", "SEV-4"}
 		ann(append(noise, "--observed", "8d ago", "--count", "2500")...).want(t, 0, "case t-1", "after it was observed")
-		ann("signals", "send", "keys leak", "--type", "report.customer", "--source", "desk", "--group", "leak").want(t, 0, "case t-2")
+		ann("signals", "send", "keys leak", "--type", "report.customer", "--source", "desk", "--group", "leak", "--severity", "SEV-2").want(t, 0, "case t-2")
 		ann("cases", "show", "t-1").want(t, 0, "drift from monitor", "2,500")
 		ann(noise...).want(t, 0, "case t-1")
 		if out := ann("cases", "list", "--urgent").out; !strings.Contains(out, "group leak") || strings.Index(out, "t-2") > strings.Index(out, "t-1") {
-			t.Errorf("what has no severity comes before SEV-4:\n%s", out)
+			t.Errorf("SEV-2 comes before SEV-4:\n%s", out)
 		}
 
 		ann("cases", "mutes", "create", "t-1", "--for", "1h", "--reason", "r").want(t, 2, "cannot be muted during its first week")

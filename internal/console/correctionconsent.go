@@ -1,6 +1,13 @@
 package console
 
-import "andon/correction"
+import (
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
 
 // Question returns what the operator has to accept before the correction is applied, or "" if the button is enough.
 // A stop never has a question, because its page already says what it does, and it must stay fast.
@@ -30,3 +37,16 @@ func (d *newCorrectionPage) HasConsent() bool {
 func (d *newCorrectionPage) lacksConsent() bool {
 	return d.Has("needs_consent") && d.Get("consent") != d.Get("digest")
 }
+
+// Mistakes returns the codes of the correction's mistakes, as the value of the checkbox that accepts them.
+func (s *correctionSummary) Mistakes() string {
+	return strings.Join(api.ListMistakes(s.Preview.Warnings), " ")
+}
+
+// ConsentLabel says what that checkbox agrees to.
+func (s *correctionSummary) ConsentLabel() string {
+	return words.Capital(api.DescribeConsent(slicesx.Filter(s.Preview.Warnings, api.Warning.IsMistake)))
+}
+
+// HasAccepted reports whether the form accepts all of the mistakes.
+func (s *correctionSummary) HasAccepted() bool { return strings.Join(s.Accept, " ") == s.Mistakes() }

@@ -60,7 +60,7 @@ var correctionActions = []correctionAction{
 			{"org", "Organization"}, {"key", "API key"}, {"user", "User"}, {"ip", "IP address"}, {"model", "Model"}, {"global", "All callers together"}}},
 		{Name: "on_exceed", Label: "Over the limit", Options: []choice{{"", "Refuse"}, {"queue", "Queue up to 30 s"}}},
 	}, More: []correctionField{
-		{Name: "instead_of", Label: "Replaces spend limit", Needs: "spend", Placeholder: "c-9", Help: "Keeps the amount already spent."},
+		{Name: "instead_of", Label: "Replaces limit", Placeholder: "c-9", Help: "Keeps what that limit has counted."},
 	}},
 	{Name: "filter", Label: "Filter", Summary: "Match text or a classifier", Icon: "filter", Fields: []correctionField{
 		{Name: "text", Label: "Text to match (one per line)", Needs: "text", Wide: true},

@@ -54,9 +54,7 @@ func (f *correctionForm) buildRequest() (n api.NewCorrection, ok bool) {
 	if f.read("shadow") != "" {
 		n.Mode = correction.Shadow
 	}
-	if f.read("accept_namesakes") != "" {
-		n.Accept = []string{"shared_user", "shared_session"}
-	}
+	n.Accept = strings.Fields(f.read("accept"))
 	f.listFurtherBlocks(n) // It rejects an invalid value.
 	return n, f.Wrong == "" && f.Missing == ""
 }

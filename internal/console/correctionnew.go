@@ -221,11 +221,9 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 	switch trial := s.Preview.Command; {
 	case trial != nil && trial.Problem != nil:
 		s.Refusal, s.NeedsConsent = sentence(trial.Problem.Detail), trial.Problem.Code == "older_gateways"
-		s.HasNamesakes = trial.Problem.Code == "needs_consent"
-		if s.HasNamesakes {
-			s.Refusal = "Several organizations have these users or sessions. Name the organization, or select the checkbox to cover all of them."
-		}
-		if d.Ask == nil && !s.NeedsConsent && !s.HasNamesakes {
+		if trial.Problem.Code == "needs_consent" {
+			s.Refusal = "This correction would not do what it says. Change it, or select the checkbox to " + api.DescribeConsent(trial.Problem.Warnings) + "."
+		} else if d.Ask == nil && !s.NeedsConsent {
 			d.Ask = whoMay(v, lackedRoles(trial.Problem))
 		}
 	case len(s.Lacking) > 0 || len(s.Lists) > 0 && d.Get("do") == "block" && !s.Preview.Known(s.Preview.Requests):

@@ -45,7 +45,7 @@ func parseCorrectionLink(q url.Values) correctionForm {
 	q.Set("text", strings.Join(q["text"], "\n"))
 	q.Del("once")
 	q.Del("accept_older")
-	q.Del("accept_namesakes")
+	q.Del("accept")
 	f := correctionForm{Values: q}
 	for name, values := range q {
 		if correctionFieldsByName[name].Several {

@@ -25,7 +25,6 @@ type correctionSummary struct {
 	Lacking      []string            // gateways that have not loaded the lists, and so cannot count their callers
 	Refusal      string              // why the correction cannot be applied
 	NeedsConsent bool                // the operator first has to accept what an endpoint enforces instead
-	HasNamesakes bool                // the operator first has to accept that several organizations have its users or sessions
 	Further      []api.NewCorrection // the blocks for further organizations
 	now          time.Time
 }

@@ -27,7 +27,7 @@ type incidentPage struct {
 
 func (v *visit) readIncidentPage(form incidentForm) (d incidentPage, err error) {
 	d.Form = form
-	d.Incident, err = fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
+	d.Incident, err = fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")).WithFlag("affected", true))
 	if err != nil {
 		return d, err
 	}

@@ -69,7 +69,7 @@ func (v *visit) buildIncidentRequest(act string, in *api.Incident) (request ops.
 	case "merge":
 		return ops.Send(ops.MergeIncident, api.IncidentMerge{Into: v.trimmedField("into"), Reason: reason}, in.ID), nil
 	case "close":
-		return ops.Send(ops.CloseIncident, parseClosing(f, in), in.ID), nil
+		return ops.Send(ops.CloseIncident, parseClosing(f), in.ID), nil
 	case "reopen":
 		return ops.Send(ops.ReopenIncident, incident.Reopened{Reason: reason}, in.ID), nil
 	}
@@ -133,20 +133,8 @@ func parseRedaction(f url.Values) api.NewRedaction {
 	}
 }
 
-// parseClosing gives the form's owner every correction that has not ended.
-func parseClosing(f url.Values, in *api.Incident) incident.Closed {
-	closing := incident.Closed{Reason: f.Get("reason"), Text: f.Get("text"), Of: strings.TrimSpace(f.Get("of"))}
-	owner := f.Get("owner")
-	if owner == "" {
-		return closing
-	}
-	closing.Owners = map[string]string{}
-	for _, c := range in.Corrections {
-		if !c.Status.Ended() {
-			closing.Owners[c.ID] = owner
-		}
-	}
-	return closing
+func parseClosing(f url.Values) incident.Closed {
+	return incident.Closed{Reason: f.Get("reason"), Text: f.Get("text"), Of: strings.TrimSpace(f.Get("of")), Keep: f.Get("keep") != ""}
 }
 
 // postIncidentAct does what a form of the incident's page asks for.

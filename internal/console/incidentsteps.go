@@ -119,7 +119,7 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	case n.Title == stepContain:
 		n.Advice = "Do this once the corrections have stopped the harm."
 	case d.Step.Action.Is(words.Restore, words.Lift) && d.ClosedAt.IsZero() && (d.Status == incident.StatusResolved || d.hasLifted()):
-		n.Advice = "Lift the remaining corrections, or keep them and name their owner when you close the incident."
+		n.Advice = "Lift the remaining corrections, or keep them when you close the incident."
 	}
 	if d.Step != nil && n.Who == "" {
 		if ofRun, ok := d.describeRunStep(d.Step.Action); ok {

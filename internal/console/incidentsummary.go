@@ -127,8 +127,6 @@ func (d *incidentData) summarizeCorrections() string {
 
 // readImpact sets the chart and the figures. Without traffic data, the figures say so and the page still works.
 func (d *incidentData) readImpact(v *visit) {
-	refused := incidentFigure{Label: "Requests refused", Note: "No traffic data"}
-	modified := incidentFigure{Label: "Requests modified", Note: "No traffic data"}
 	if t := d.readTraffic(v); t != nil {
 		d.Chart = newTrafficChart(t, d.loaded)
 		d.Chart.linkToRequests(url.Values{"model": {only(d.Subject.Models)}})
@@ -136,22 +134,36 @@ func (d *incidentData) readImpact(v *visit) {
 		d.Chart.Title += " on " + cmp.Or(listNames(d.Subject.Models), "all models")
 		since := timex.Later(d.beganAt(), t.Since)
 		d.MissingTraffic = slices.DeleteFunc(slices.Clone(t.Missing), func(m api.MissingRecord) bool { return !m.Until.IsZero() && m.Until.Before(since) })
-		total := countOutcomesSince(t, since, order.Outcomes...)
-		set := func(f *incidentFigure, outcomes ...string) {
-			n := countOutcomesSince(t, since, outcomes...)
-			switch {
-			case total == 0:
-				f.Note = "No requests recorded"
-			case len(d.MissingTraffic) > 0:
-				f.Value, f.Note = words.Number(n)+"+", "Incomplete data"
-			default:
-				f.Value, f.Note = words.Number(n), capital(percent(float64(n)/float64(total)))+" since "+clock(since, v.Now())
-			}
-		}
-		set(&refused, refusedGroup.outcomes...)
-		set(&modified, modifiedGroup.outcomes...)
 	}
-	d.Figures = []incidentFigure{d.measureContainment(), refused, modified, d.countFilterMatches(v.Now())}
+	d.Figures = []incidentFigure{d.measureContainment(), d.countServed(v.Now()), d.countRefused(), d.countFilterMatches(v.Now())}
+}
+
+func (d *incidentData) countServed(now time.Time) incidentFigure {
+	f := incidentFigure{Label: "Requests served", Note: "No traffic data"}
+	if x := d.Affected; x.IsCounted() {
+		f.Value = capital(x.Qualify(words.Number(x.Requests)))
+		f.Note = "Matching, since " + clock(x.From, now)
+	}
+	return f
+}
+
+// countRefused counts only what the incident's own corrections have done.
+func (d *incidentData) countRefused() incidentFigure {
+	f := incidentFigure{Label: "Requests refused", Note: "No traffic data"}
+	if len(d.Corrections) == 0 {
+		f.Note = "No correction applied"
+	}
+	if d.Affected == nil || d.Affected.Restricted == nil {
+		return f
+	}
+	counts := d.Affected.Restricted
+	f.Value = words.Number(counts.Refused + counts.Ended)
+	f.Note = words.Number(counts.Moved) + " more moved or changed"
+	if counts.IsIncomplete {
+		f.Value += "+"
+		f.Note = "Incomplete data"
+	}
+	return f
 }
 
 // readTraffic returns the traffic of the incident's models until it was closed; nil if that is not available.
@@ -182,20 +194,6 @@ func (d *incidentData) readTraffic(v *visit) *api.Traffic {
 		}
 	}
 	return t
-}
-
-// countOutcomesSince counts the requests with one of the outcomes, from the slot that contains since.
-func countOutcomesSince(t *api.Traffic, since time.Time, outcomes ...string) (total int64) {
-	skipped := int(since.Sub(t.Since).Seconds()) / t.Slot
-	for i := range t.Models {
-		for _, outcome := range outcomes {
-			counts := *t.Models[i].Of(outcome)
-			for _, n := range counts[min(skipped, len(counts)):] {
-				total += n
-			}
-		}
-	}
-	return total
 }
 
 func (d *incidentData) measureContainment() incidentFigure {

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
-	"andon/order"
 )
 
 func newIncidentAnswers() answers {
@@ -18,13 +17,14 @@ func newIncidentAnswers() answers {
 
 func TestIncidentSummary_FiguresLabelMissingData(t *testing.T) {
 	a := newIncidentAnswers()
-	says(t, a.page(t, "/incidents/i-7"), "Requests refused – No traffic data")
-	traffic := &api.Traffic{Since: night.Add(-2 * time.Minute), Until: night, Slot: 60,
-		Models: []order.ModelTraffic{{Model: "m", Served: []int64{50, 6}, Refused: []int64{50, 2}}}}
-	a["/traffic"] = traffic
-	says(t, a.page(t, "/incidents/i-7"), "Requests refused 2 25% since 03:13")
-	traffic.Missing = []api.MissingRecord{{Gateway: "gw-2", Why: "it is not connected"}}
-	says(t, a.page(t, "/incidents/i-7"), "Requests refused 2+ Incomplete data", "gw-2")
+	says(t, a.page(t, "/incidents/i-7"), "Requests served – No traffic data", "Requests refused – No correction applied")
+	in := a["/incidents/i-7"].(api.Incident)
+	in.Affected = &api.Served{From: night.Add(-time.Minute), Requests: 27, Restricted: &api.RestrictedRequests{Refused: 2, Moved: 3}}
+	a["/incidents/i-7"] = in
+	says(t, a.page(t, "/incidents/i-7"), "Requests served 27 Matching, since 03:13", "Requests refused 2 3 more moved or changed")
+	in.Affected.IsIncomplete = true
+	in.Affected.Restricted.IsIncomplete = true
+	says(t, a.page(t, "/incidents/i-7"), "Requests served At least 27", "Requests refused 2+ Incomplete data")
 }
 
 func TestIncidentSummary_SwitchAddsAuditEntries(t *testing.T) {

@@ -117,11 +117,10 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 			figures = append(figures, postmortemFigure{figure.Label, about[took.Status] + document.Seconds(*took.Seconds), figure.Note})
 		}
 	}
-	exposure := postmortemFigure{"Requests during the response", "Unknown", "Not counting those before the first signal"}
-	if n := d.Exposure.Requests; n != nil {
-		exposure.Value = about[d.Exposure.Status] + words.Number(*n)
-	}
-	if len(d.Found) == 1 {
+	exposure := postmortemFigure{"Requests served", "Unknown", "Matching, until the containment"}
+	if d.Served.IsCounted() {
+		exposure.Value = capital(d.Served.Qualify(words.Number(d.Served.Requests)))
+	} else if len(d.Found) == 1 {
 		found := d.Found[0]
 		exposure = postmortemFigure{"Requests involved", capital(found.Qualify(words.Number(found.Requests))), "Found during the investigation"}
 	}

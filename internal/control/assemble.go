@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/holds"
 	"andon/internal/control/execution/namedlist"
@@ -74,6 +75,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.registry = registry.New(k)
 	c.fleet = fleet.New(k, c.audit, c.registry)
 	c.fleet.LoadHits()
+	c.failovers = failovers.New(k, c.fleet, c.registry)
+	c.failovers.TakeSnapshot = preview.Snapshot
 	c.savedCounts = savedcounts.New(k, c.registry)
 	c.requestStore = requeststore.New(k, c.registry)
 	c.signals = signallog.New(k, c.registry)
@@ -88,6 +91,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.transcripts = transcripts.New(k, c.registry, c.sessions)
 	c.monitors = monitors.New(k, c.registry)
 	c.preview = preview.New(k, c.fleet, c.registry, c.namedlist, c.sessions, c.usage, c.requestStore)
+	c.preview.Failovers = c.failovers
 	c.callers = callers.New(k, c.fleet, c.registry, c.preview)
 	c.holds = holds.New(k, c.registry)
 	c.holds.Reach = c.sessions.Reach
@@ -105,10 +109,11 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.registry, c.trust)
 	c.casework = casework.New(k, c.fleet, c.registry, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
-	c.containment = containment.New(k, c.registry, c.related, subjects.Reader{Core: k, Signals: c.signals})
+	c.casework.Failovers = c.failovers
+	c.containment = containment.New(k, c.registry, c.related, subjects.Reader{Core: k, Signals: c.signals}, c.fleet.Explain)
 	c.casework.Containments = c.containment
 	c.related.ChooseStepAfterSearch = c.casework.ChooseStepAfterSearch
-	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Registry: c.registry, Signals: c.signals, Transcripts: c.transcripts}
+	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Failovers: c.failovers, Fleet: c.fleet, Registry: c.registry, Signals: c.signals, Transcripts: c.transcripts}
 	c.casework.DescribeEvidence = c.caseEvidence.DescribeEvidence
 	c.changes.Inbox = c.casework.Inbox
 	c.intake = intake.New(k, c.casework, c.registry, c.operators)
@@ -124,6 +129,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.runs = runs.New(k, c.correct, c.fleet, c.registry, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.registry, c.runs, c.signals)
 	c.detection = detection.New(k, c.fleet, c.registry, c.sessions, c.signals, c.triggers, c.casework.Inbox)
+	c.detection.Failovers = c.failovers
+	c.failovers.FindLastStopped = c.detection.FindLastStopped
+	c.failovers.ReadRecoveryProgress = c.detection.ReadRecoveryProgress
 	c.detection.CheckModel = c.probes.CheckModel
 	c.correct.FindServedModel = c.probes.FindServedModel
 	c.detection.BlameChange = c.changes.BlameChange
@@ -135,6 +143,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.retention = retention.New(k, c.casework, c.evidence, c.requestStore)
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.registry, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework, c.fleet, c.registry, c.traffic, c.usage)
+	c.reviews.Subjects = subjects.Reader{Core: k, Signals: c.signals}
+	c.reviews.CountMatching = c.containment.CountServed
+	c.measures.CountMatching = c.containment.CountServed
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.registry, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews)
 	c.approvals.AddDocument = c.filings.AddDocument
@@ -146,6 +157,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.registry, c.operators)
+	c.alerts.Failovers = c.failovers
+	c.failovers.IsRecoveryAnnounced = c.alerts.IsRecoveryAnnounced
 	c.notices = notices.New(k, c.alerts, c.fleet, c.registry, c.preview)
 	c.alerts.SummarizeCase = func(id string) (triage.Summary, bool) {
 		c.triggers.AwaitFiring(id)
@@ -156,7 +169,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness.ObservePaging = c.alerts.ObservePaging
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
-	c.casework.AddSteps = append(c.casework.AddSteps, c.notices.AddSteps, c.filings.AddSteps)
+	c.casework.AddSteps = append(c.casework.AddSteps, c.notices.AddSteps, c.filings.AddSteps, c.reviews.AddAffected)
 	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddExposed, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
 	c.casework.AwaitDrafts = c.notices.AwaitDrafts
 	c.correct.AwaitDrafts = c.notices.AwaitDrafts
@@ -173,22 +186,20 @@ func assemble(cfg core.Config) (*Control, error) {
 // connectFleet gives package fleet what it needs from the services above it.
 func (c *Control) connectFleet() error {
 	return c.fleet.Connect(fleet.Dependencies{
-		Probes:               c.probes,
-		UsageSources:         c.sources,
-		Responses:            c.responses,
-		Results:              c.detection.Results(),
-		SharedJobs:           c.callers.SharedJobs(),
-		OrderKey:             c.trust.OrderKey,
-		TakeSnapshot:         preview.Snapshot,
-		ReadStages:           c.restorations.ReadStages,
-		ListUnwatchedStages:  c.restorations.ListUnwatchedStages,
-		ListLostCounts:       c.savedCounts.ListLostCounts,
-		CountDisplaced:       c.related.CountDisplaced,
-		FindLastStopped:      c.detection.FindLastStopped,
-		ReadRecoveryProgress: c.detection.ReadRecoveryProgress,
-		IsRecoveryAnnounced:  c.alerts.IsRecoveryAnnounced,
-		CountServed:          c.usage.CountServed,
-		FindHolds:            c.holds.ListOfRequest,
-		FindStored:           c.traffic.FindStored,
+		Probes:              c.probes,
+		UsageSources:        c.sources,
+		Responses:           c.responses,
+		Outages:             c.failovers,
+		Results:             c.detection.Results(),
+		SharedJobs:          c.callers.SharedJobs(),
+		OrderKey:            c.trust.OrderKey,
+		TakeSnapshot:        preview.Snapshot,
+		ReadStages:          c.restorations.ReadStages,
+		ListUnwatchedStages: c.restorations.ListUnwatchedStages,
+		ListLostCounts:      c.savedCounts.ListLostCounts,
+		CountDisplaced:      c.related.CountDisplaced,
+		CountServed:         c.usage.CountServed,
+		FindHolds:           c.holds.ListOfRequest,
+		FindStored:          c.traffic.FindStored,
 	})
 }

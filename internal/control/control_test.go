@@ -294,7 +294,7 @@ const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["si
 func (w *world) create(body string) api.Correction {
 	w.t.Helper()
 	var v api.Correction
-	w.ok(201, "POST", "/corrections", body, &v)
+	w.ok(201, "POST", "/corrections", acceptScope(body), &v)
 	return v
 }
 
@@ -512,4 +512,12 @@ func (w *world) writeEntry(kind string, body any) {
 // changeState changes the state without an entry, while no command runs.
 func (w *world) changeState(change func(*state.State)) {
 	w.c.BetweenCommands(func(*state.State) { w.c.Update(change) })
+}
+
+// acceptScope adds consent to a scope without callers, because most tests have no API keys for theirs.
+func acceptScope(body string) string {
+	if strings.Contains(body, `"accept":`) {
+		return body
+	}
+	return `{"accept":["matches_nobody","refuses_most"],` + body[1:]
 }

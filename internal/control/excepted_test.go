@@ -34,8 +34,8 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 			stop(`{"models":["big"]}`, `{"versions":["big-1"]}`):                                                                     none,
 			block(`"mode":"allow_only"`, `{"orgs":["acme"]}`, `{"orgs":["globex"]}`):                                                 none,
 			block(`"mode":"block","linked":["device"]`, `{"orgs":["acme"]}`, `{"orgs":["globex"]}`):                                  none, // the exception may matter for linked accounts
-			stop(`{"orgs":["acme"]}`, `{"orgs":["acme"]}`):                                                                           "reaches_nobody except",
-			stop(`{"ips":["10.1.0.0/16"]}`, `{"ips":["10.0.0.0/8"]}`):                                                                "reaches_nobody except",
+			stop(`{"orgs":["acme"]}`, `{"orgs":["acme"]}`):                                                                           "matches_nobody except",
+			stop(`{"ips":["10.1.0.0/16"]}`, `{"ips":["10.0.0.0/8"]}`):                                                                "matches_nobody except",
 			stop(`{"models":["big"]}`, `{"tools":["calc"]}`):                                                                         "spares_nobody except.tools",
 			stop(`{"models":["big"],"orgs":["beta"]}`, `{"orgs":["clinic"]}`):                                                        "spares_nobody except.orgs: The correction applies only to org beta, so the exception for clinic has no effect" + both + "org=clinic,beta or",
 			stop(`{"orgs":["beta","acme"]}`, `{"orgs":["clinic","acme"]}`):                                                           "spares_nobody except.orgs: The correction applies only to org beta, acme, so the exception for clinic",
@@ -58,10 +58,10 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 				var v struct {
 					Warnings []api.Warning `json:"warnings"`
 				}
-				w.ok(status, "POST", path, body, &v)
+				w.ok(status, "POST", path, acceptScope(body), &v)
 				var got []string
 				for _, x := range v.Warnings {
-					if x.Code == "reaches_nobody" || x.Code == "spares_nobody" {
+					if x.IsMistake() || x.Code == "reaches_nobody" || x.Code == "spares_nobody" {
 						got = append(got, x.Code+" "+x.Field+": "+x.Detail)
 					}
 				}

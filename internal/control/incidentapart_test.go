@@ -40,7 +40,7 @@ func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
 					w.clock.advance(time.Minute)
 				}
 				lift(before)
-				w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"abuse","subject":{"orgs":["acme"],"users":["mallory"]}}`, nil)
+				w.ok(201, "POST", "/signals", `{"type":"report.customer","topic":"misuse","source":"desk","title":"abuse","subject":{"orgs":["acme"],"users":["mallory"]}}`, nil)
 				lift(after)
 				w.open(`{"title":"abuse","cases":["t-1"],"subject":{"orgs":["acme"],"users":["mallory"]}}`)
 				var v api.Incident

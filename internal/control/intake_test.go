@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -307,13 +308,14 @@ func TestEveryRouteForSignalsNamesABodyThatIsTooLarge(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w, body, routes := newWorld(t, withWebhooks), `{"text":"`+strings.Repeat("a", 10_000_000)+`"}`, 0
+		namesLimit := regexp.MustCompile(`maximum of (8 MiB|512 KiB)|limit of 256 KiB`)
 		for _, rt := range core.Table(w.c.modules) {
 			if rt.Command != "signal.send" {
 				continue
 			}
 			routes++
 			resp := w.do("POST", rt.Path(), body, nil)
-			if got, _ := io.ReadAll(resp.Body); resp.StatusCode != 413 || !strings.Contains(string(got), "maximum of 8 MiB") && !strings.Contains(string(got), "limit of 256 KiB") {
+			if got, _ := io.ReadAll(resp.Body); resp.StatusCode != 413 || !namesLimit.Match(got) {
 				t.Errorf("%s: %d %s", rt.Path(), resp.StatusCode, got)
 			}
 		}

@@ -87,7 +87,7 @@ func TestTheNextStepCoversEachSignal(t *testing.T) {
 			var cases []string
 			for _, subject := range []string{`{"users":["bob"],"orgs":["acme"]}`, second} {
 				var x api.Signal
-				w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"a","subject":`+subject+`}`, &x)
+				w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","topic":"misuse","title":"a","subject":`+subject+`}`, &x)
 				if id := `"` + x.Case + `"`; len(cases) == 0 || cases[0] != id {
 					cases = append(cases, id)
 				}

@@ -23,6 +23,7 @@ func (c *Control) allModules() []core.Module {
 		c.savedCounts.Module(), // It subscribes first, so a gateway that gets a policy can also get the counts.
 		c.registry.Module(),
 		c.fleet.Module(),
+		c.failovers.Module(),
 		c.signals.Module(),
 		c.usage.Module(),
 		c.requestStore.Module(),

@@ -60,7 +60,11 @@ func checkAPI(t *testing.T, list string) {
 // "Problem code forbidden,internal".
 func (r *released) enum(def string) {
 	words := strings.SplitN(def, " ", 3)
-	today, _ := at(r.doc, "components", "schemas", words[0], "properties", words[1], "enum").([]any)
+	member := at(r.doc, "components", "schemas", words[0], "properties", words[1])
+	today, isClosed := at(member, "enum").([]any)
+	if member != nil && !isClosed { // It now allows any value.
+		return
+	}
 	for value := range strings.SplitSeq(words[2], ",") {
 		if !slices.Contains(today, any(value)) {
 			r.t.Errorf("%s.%s: the value %q is gone", words[0], words[1], value)

@@ -25,6 +25,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/holds"
 	"andon/internal/control/execution/namedlist"
@@ -122,6 +123,7 @@ type Control struct {
 	responses    *responses.Service
 	filings      *filings.Service
 	reviews      *afteractions.Service
+	failovers    *failovers.Service
 	drills       *drills.Service
 	evaluations  *evaluations.Service
 	actuators    *actuators.Service

@@ -188,7 +188,7 @@ func TestUsageSource_IncidentKeepsBypassedStop(t *testing.T) {
 				t.Errorf("the next step of a %s incident is %s", status, step)
 			}
 		}
-		if !strings.Contains(step, "close") || !strings.Contains(step, "--owner") {
+		if !strings.Contains(step, "close") || !strings.Contains(step, "--keep") {
 			t.Errorf("the last step does not close the incident and keep the stop: %s", step)
 		}
 	})

@@ -27,12 +27,12 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 			w.ok(200, "POST", "/corrections/preview", body, &p)
 			var texts, previewed []string
 			for _, one := range w.create(body).Warnings {
-				if one.Code == "value_unknown" {
+				if one.Code == "value_unknown" || one.IsMistake() {
 					texts = append(texts, one.Field+": "+one.Detail)
 				}
 			}
 			for _, one := range p.Warnings {
-				if one.Code == "value_unknown" {
+				if one.Code == "value_unknown" || one.IsMistake() {
 					previewed = append(previewed, one.Field+": "+one.Detail)
 				}
 			}
@@ -42,9 +42,9 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 			return strings.Join(texts, "|")
 		}
 		for _, tc := range []struct{ kind, rest, want string }{
-			{"block", `"scope":{"countries":["de"]}`, "scope.countries: No connected gateway...the country of a caller...affects no callers...set gateway.geoip"},
+			{"block", `"scope":{"countries":["de"]}`, "scope.countries: This correction matches nobody...the country of a caller...set gateway.geoip"},
 			{"block", `"scope":{"countries":["de"],"unknown":"include"}`, "affects every caller"},
-			{"allow_only", `"scope":{"countries":["de"]}`, "so every caller loses access"},
+			{"allow_only", `"scope":{"countries":["de"]}`, "refuses every caller"},
 			{"block", `"scope":{"all":true},"except":{"countries":["de"]}`, "except.countries: No connected gateway...the country of a caller...exception applies to no callers"},
 			{"block", `"scope":{"attributes":["region=eu"]}`, "the attribute region of a caller...affects no callers...no active API key"},
 			{"block", `"scope":{"tiers":["free"]}`, "the tier of a caller"},
@@ -61,7 +61,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 			}
 		}
 		w.ok(201, "POST", "/keys", `{"org":"acme","user":"u-1","tier":"free","surface":"web","attributes":["region=eu"]}`, nil)
-		for _, scope := range []string{`{"attributes":["region=us"]}`, `{"tiers":["gold"]}`, `{"surfaces":["web"]}`} {
+		for _, scope := range []string{`{"attributes":["region=eu"]}`, `{"tiers":["free"]}`, `{"surfaces":["web"]}`} {
 			if got := said("block", `"scope":`+scope); got != "" {
 				t.Errorf("%s with a key that has one: %s", scope, got)
 			}
@@ -98,7 +98,7 @@ func TestABoundOnSpendingWarnsOfModelsWithoutAPrice(t *testing.T) {
 		} {
 			got := false
 			for _, one := range w.create(`{"kind":"capability","params":{"clamp":{"` + tc.clamp + `":2}},"scope":` + tc.scope + `,"reason":"r"}`).Warnings {
-				got = got || one.Code == "no_price" && strings.Contains(one.Detail, "gw-1") && strings.Contains(one.Detail, "sim-small") && !strings.Contains(one.Detail, "sim-large")
+				got = got || (one.Code == "no_price" || one.IsMistake()) && strings.Contains(one.Detail, "sim-small") && !strings.Contains(one.Detail, "sim-large")
 			}
 			if got != tc.want {
 				t.Errorf("%s of %s: warned %v, want %v", tc.clamp, tc.scope, got, tc.want)

@@ -5,31 +5,37 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
+
+	"andon/api"
 )
 
-// TestTheDocumentHasEveryCodeOfAWarning: a client that is generated from the document refuses
-// a code that it does not list.
-func TestTheDocumentHasEveryCodeOfAWarning(t *testing.T) {
+// A note that api.NoteCodes lacks would come last, and a code that nothing uses would stay in the manual.
+func TestNoteCodes_AgreeWithTheSource(t *testing.T) {
 	t.Parallel()
-	listed := list(at(document(t), "components", "schemas", "Warning", "properties", "code", "enum"))
-	files, err := filepath.Glob("*/*.go")
-	must(t, err)
-	byStage, err := filepath.Glob("*/*/*.go")
-	must(t, err)
-	files = append(files, byStage...)
-	code, found := regexp.MustCompile(`(?:Warning\{Code: |\bwarn\()"([a-z_]+)"(, v,)?`), 0
-	for _, file := range files {
-		source, err := os.ReadFile(file)
+	var source strings.Builder
+	for _, pattern := range []string{"*/*.go", "*/*/*.go", "../domain/*/*.go", "../domain/*/*/*.go", "../cli/*/*.go", "../lib/*/*.go"} {
+		files, err := filepath.Glob(pattern)
 		must(t, err)
-		for _, m := range code.FindAllStringSubmatch(string(source), -1) {
-			if variable := m[2] != ""; !variable && !slices.Contains(listed, m[1]) { // warnings about a condition name its variable there
-				t.Errorf("%s: api.Warning lacks the code %s", file, m[1])
+		for _, file := range files {
+			if !strings.HasSuffix(file, "_test.go") {
+				text, err := os.ReadFile(file)
+				must(t, err)
+				source.Write(text)
 			}
-			found++
 		}
 	}
-	if found < 30 {
-		t.Errorf("only %d warnings were found", found)
+	usage := regexp.MustCompile(`(?:api\.Warning\{Code: |\bwarn\()"([a-z_]+)"(, v,)?`)
+	for _, m := range usage.FindAllStringSubmatch(source.String(), -1) {
+		if isVariable := m[2] != ""; !isVariable && !slices.Contains(api.NoteCodes, m[1]) { // A condition's note names its variable there.
+			t.Errorf("api.NoteCodes lacks %s", m[1])
+		}
+	}
+	for _, code := range api.NoteCodes {
+		isConstant := code == api.WarningResponsesWithheld || code == api.WarningNameCovered
+		if !isConstant && !strings.Contains(source.String(), `"`+code+`"`) {
+			t.Errorf("nothing uses the code %s", code)
+		}
 	}
 }

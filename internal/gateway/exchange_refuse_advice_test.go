@@ -72,7 +72,7 @@ func TestFilterRefusal_SaysWhereTheMatchIs(t *testing.T) {
 		for _, c := range []struct{ action, body, want string }{
 			{"redact", chat("sim-large", "a purple elephant", tool), "a tool's description"},
 			{"block", chat("sim-large", "hello", tool), "a tool's description"},
-			{"block", chat("sim-large", "a purple elephant", tool), "Rephrase your message"},
+			{"block", chat("sim-large", "a purple elephant", tool), "may be in an earlier message"},
 			{"block", chat("sim-large", "hello"), "blocked the model's response"},
 		} {
 			id := p.apply(1, filterAll("both", c.action))

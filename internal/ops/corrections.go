@@ -150,7 +150,7 @@ var GetCorrection = declare[None, api.Correction](Spec{
 	ID:         "getCorrection",
 	Summary:    "Get a correction and where it is enforced",
 	Permission: mayReadCorrections,
-	Params:     []Param{correctionID},
+	Params:     []Param{correctionID, flag("notes", "true: list all notes in warnings, also those for which gateways are asked")},
 	Returns:    "The correction",
 })
 

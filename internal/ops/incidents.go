@@ -80,6 +80,7 @@ var GetIncident = declare[None, api.Incident](Spec{
 	ID:         "getIncident",
 	Summary:    "Get an incident",
 	Permission: MayReadIncidents,
+	Params:     []Param{flag("affected", "true: count the requests that the incident has affected, which can take a second")},
 })
 
 var GetTimeline = declare[None, api.TimelinePage](Spec{

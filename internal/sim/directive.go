@@ -39,6 +39,7 @@ const (
 //	only=MODEL    the directive applies only to calls of this model or version; commas separate several
 //	share=S       and only to this share of them, above 0 and at most 1
 //	decline=S     decline this share of the calls in words; this and only also work in the system prompt
+//	wrong=S       answer this share of the calls with WrongText; this works there too
 //	tool=NAME     call this tool, with arguments generated from its schema if offered
 //	args="{…}"    call it with these arguments, a JSON object
 //	turns=N       act like an agent's model: call the tool in N consecutive answers, if it is
@@ -67,6 +68,7 @@ type Directive struct {
 	Only     string  // "": every model
 	Share    float64 // 0: every call
 	Decline  float64 // 0: no call
+	Wrong    float64 // 0: no call
 	Tool     string
 	Args     string // "": generated from the schema
 	Turns    int    // 0: one call, even if the tool is not offered
@@ -143,7 +145,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, decline, only or share", words.Clip(word, shownBytes))
+	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, decline, wrong, only or share", words.Clip(word, shownBytes))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -197,7 +199,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "pause", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "decline", "only", "share":
+	case "tokens", "interval", "first", "pause", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "decline", "wrong", "only", "share":
 		return true
 	}
 	return false
@@ -236,6 +238,8 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		d.Share, err = parseShare(value)
 	case "decline":
 		d.Decline, err = parseShare(value)
+	case "wrong":
+		d.Wrong, err = parseShare(value)
 	case "turns":
 		d.Turns, err = count(value)
 	case "error":

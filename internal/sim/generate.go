@@ -70,7 +70,7 @@ func plan(p *prompt, c *call) (*answer, error) {
 		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
 	d = c.sim.shares.narrow(d, c.sim.nameInDirective(d, p.model), p.last)
-	isDeclined, err := c.sim.shares.declines(p, d)
+	badAnswer, err := c.sim.shares.findBadAnswer(p, d)
 	if err != nil {
 		return nil, fmt.Errorf("the system prompt's simulator directive is invalid: %w", err)
 	}
@@ -93,8 +93,8 @@ func plan(p *prompt, c *call) (*answer, error) {
 	}
 	var pieces []string
 	switch {
-	case isDeclined:
-		pieces = escapeAll(split(DeclineText))
+	case badAnswer != "":
+		pieces = escapeAll(split(badAnswer))
 	case name != "":
 		a.tool, a.args, a.why = name, d.Args, finishTool
 		if a.args == "" {

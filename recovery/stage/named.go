@@ -20,7 +20,7 @@ func (s *Stages) NameUsers(from int, named NamedUsers, users [][]string, areComp
 	for i := from; i < len(s.Steps); i++ {
 		x := &s.Steps[i]
 		x.Named = nil
-		if len(users) == 0 || !x.Scope().All || x.By != correction.ByUser {
+		if len(users) == 0 || !x.Scope().All || !correction.DrawsUsers(x.By) {
 			continue
 		}
 		isForAll := *x.Share == 1

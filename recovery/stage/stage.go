@@ -43,7 +43,7 @@ type Stage struct {
 	Who      *correction.Scope   `json:"who,omitzero" yaml:"who,omitempty"`            // only these callers; default: all
 	Surfaces []string            `json:"surfaces,omitempty" yaml:"surfaces,omitempty"` // only on these surfaces; default: all
 	Share    *float64            `json:"share,omitzero" yaml:"share,omitempty"`        // part of them, above 0 and up to 1; may be left out beside who, surfaces or cap
-	By       string              `json:"by,omitempty" yaml:"by,omitempty"`             // what the share is drawn by: user (default), key or org
+	By       string              `json:"by,omitempty" yaml:"by,omitempty"`             // what the share is drawn by: user (default), key, org, or claimed_user for the user IDs that requests claim
 	Cap      *correction.Cap     `json:"cap,omitzero" yaml:"cap,omitempty"`            // rate limit for them
 	Soak     correction.Duration `json:"soak,omitzero" yaml:"soak,omitempty"`          // watched time before it can pass; 1s to 30d
 	Samples  *int64              `json:"samples,omitzero" yaml:"samples,omitempty"`    // calls that it needs before it can pass; default: 1 if pass reads calls, else 0
@@ -71,7 +71,7 @@ const (
 )
 
 // Bys lists the values of Stage.By, the default first.
-var Bys = []string{correction.ByUser, correction.ByKey, correction.ByOrg}
+var Bys = []string{correction.ByUser, correction.ByKey, correction.ByOrg, correction.ByClaimedUser}
 
 // Default returns the stages of a correction for which neither a playbook nor the plan has any.
 func Default() *Stages {

@@ -172,8 +172,8 @@ func TestNextSteps_LeadFromTheReportToThePostmortem(t *testing.T) {
 		w.runCommand("playbooks runs done r-2 'tell the authority' --note TEXT") // No mail server has delivered that notice.
 		w.followUntil("playbooks runs met r-2 1")
 		w.runCommand(strings.Replace(w.followUntil("restore"), "--preview", "--stages 100% --soak 5s --samples 1 --reason TEXT", 1))
-		if closing := w.followUntil("incidents close"); strings.Count(closing, "--owner") != 2 {
-			t.Errorf("only the preview's allowlist and the derivative's stop need an owner: %s", closing)
+		if closing := w.followUntil("incidents close"); !strings.HasSuffix(closing, "--keep") || !strings.Contains(w.output, "keep c-2, c-6 active") {
+			t.Errorf("only the preview's allowlist and the derivative's stop remain: %s", w.output)
 		}
 		w.followUntil("postmortems")
 		isDetour := func(line string) bool {

@@ -65,7 +65,7 @@ func (in *probedFleet) awaitRecorded(requests int64) {
 
 // apply creates a correction, waits for the gateways to enforce it, and returns its ID.
 func (in *probedFleet) apply(kind, params, scope string) string {
-	body := `{"kind":"` + kind + `","params":` + params + `,"scope":` + scope + `,"reason":"r"}`
+	body := `{"kind":"` + kind + `","params":` + params + `,"scope":` + scope + `,"reason":"r","accept":["matches_nobody","refuses_most"]}`
 	return callControl[api.Correction](in, "POST", "/corrections?wait=10s", jsontext.Value(body)).ID
 }
 

@@ -19,7 +19,7 @@ var fallbackLookups = map[string]string{
 	"internal/gateway/settings/check.go":                  "checks that configured fallbacks exist and form no circle",
 	"internal/app/setup/litellm_fallbacks.go":             "avoids a circle while it imports a configuration",
 	"internal/control/platform/registry/scopenames.go":    "rejects a new correction whose fallback is in its own scope",
-	"internal/control/platform/fleet/outage.go":           "gives no advice to fail over to a provider that is down as a whole",
+	"internal/control/execution/failovers/outage.go":      "gives no advice to fail over to a provider that is down as a whole",
 	"internal/domain/recovery/afteraction/draft/patch.go": "writes a fallback under the name that the plan uses",
 }
 

@@ -266,7 +266,7 @@ func (c *command) incidentShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show an incident's status, lead, corrections and next step", Args: term.Exactly(1),
 		Example: "  andon incidents show i-1\n  andon incidents show i-1 --all",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Run(c.Command, cmd, ops.Call(ops.GetIncident, args[0]), func(v *api.Incident) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.GetIncident, args[0]).WithFlag("affected", true), func(v *api.Incident) error {
 				c.printIncident(v, c.fetchLiveRuns(cmd.Context(), v.ID), all)
 				return nil
 			})

@@ -165,8 +165,8 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 	var o closeOptions
 	cmd := &cobra.Command{
 		Use: "close ID REASON", Short: "Close an incident and end its playbook runs", Args: term.Exactly(2),
-		Long: `Close an incident. First finish or drop its tasks, and lift each active correction or give it an
-owner. Closing aborts the incident's playbook runs and settles its open decisions with "do nothing".
+		Long: `Close an incident. First finish or drop its tasks, and lift each active correction or keep it.
+Closing aborts the incident's playbook runs and settles its open decisions with "do nothing".
 A playbook's temporary containment stays active. REASON is one of these:
 
   resolved                      requires the status resolved
@@ -175,12 +175,13 @@ A playbook's temporary containment stays active. REASON is one of these:
   duplicate                     requires --of
   false_positive, benign, test  require that no harm of SEV-3 or worse is recorded
   exercise_ended                is for exercises`,
-		Example: "  andon incidents close i-7 resolved --text \"model replaced\" --owner c-5=lead-1",
+		Example: "  andon incidents close i-7 resolved --text \"attackers blocked\" --keep",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.closeIncident(cmd, args[0], args[1], o) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.body.Text, "text", "", "closing note for the timeline")
 	f.StringVar(&o.body.Of, "of", "", "ID of the `incident` that this one duplicates")
+	f.BoolVar(&o.body.Keep, "keep", false, "keep the remaining corrections active, owned by the incident's lead")
 	f.StringSliceVar(&o.owners, "owner", nil, "operator responsible for a correction that stays active, such as `c-5=lead-1`")
 	return cmd
 }

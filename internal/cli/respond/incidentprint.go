@@ -97,6 +97,10 @@ func (p incidentPage) addStatus() {
 	if v.NoSubject && !v.Status.Contained() {
 		p.row("Requests", api.NoSubjectText)
 	}
+	if x := v.Affected; x.IsCounted() && !x.IsOfAllModels && (x.Requests > 0 || x.Restricted.Describe() != "") {
+		served := "Gateways served " + x.Qualify(words.Plural(x.Requests, "matching request")) + " during the incident."
+		p.row("Affected", words.Join(" ", served, x.Restricted.Describe()))
+	}
 }
 
 func (p incidentPage) addCorrections() {

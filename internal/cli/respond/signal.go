@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/report"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -50,12 +51,13 @@ func (c *command) signalSendCmd() *cobra.Command {
 	f.StringSliceVar(&o.body.Subject.Orgs, "org", nil, "`organizations` involved")
 	f.StringSliceVar(&o.body.Subject.Users, "user", nil, "`users` involved")
 	f.StringSliceVar(&o.body.Subject.Keys, "key", nil, "`IDs` of the API keys involved")
-	f.StringVar(&o.body.Group, "group", "", "`name` that groups signals into one case (default: group by type, source and models)")
+	f.StringVar(&o.body.Group, "group", "", "`name` that groups signals into one case (default: group by type, source, topic and models)")
 	f.Int64Var(&o.body.Count, "count", 0, "number of similar observations that this signal represents (default 1)")
 	f.StringVar(&o.body.Request, "request", "", "`ID` of the request that showed the problem")
+	f.StringVar(&o.body.Topic, "topic", "", "what a report is about: "+words.Either(report.ListTopics())+"; only misuse makes the request's caller a suspect")
 	f.BoolVar(&o.body.Exercise, "exercise", false, "mark the signal as part of an exercise")
 	o.mark.add(cmd)
-	term.SetCommonFlags(cmd, "type source severity text model org user request")
+	term.SetCommonFlags(cmd, "type source severity text model org user request topic")
 	return cmd
 }
 

@@ -41,12 +41,17 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 		c.Printf("%s\n", sentence)
 	}
 	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
-	proceeds := !refused && c.printTrial(p.Command)
+	mistake := slicesx.Find(p.Warnings, api.Warning.IsMistake)
+	proceeds := !refused && mistake.Code == "" && c.printTrial(p.Command)
 	for _, w := range p.Warnings {
 		c.PrintWarning("%s", term.Prose(term.Tidy(w.Detail)))
 	}
 	isDuplicate := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "duplicate" || w.Code == "already" })
 	switch {
+	case mistake.Action != nil:
+		c.PrintNext(mistake.Action.Switch("preview"))
+	case mistake.Code != "":
+		c.PrintHint("Andon would refuse this correction. To apply it anyway, replace --preview by --yes.")
 	case isDuplicate: // The warning names the correction that already has this effect.
 	case proceeds && slices.ContainsFunc(p.Warnings, isAboutUnknownName):
 		c.PrintHint("Check the name in the warning above. If it is correct, repeat the command without --preview.")

@@ -97,7 +97,7 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, ask api.Change
 		if err := c.printChangePreview(ctx, cl, id, ask.Do, &p); err != nil {
 			return err
 		}
-		keepsPin := p.Now.Reach != nil && slices.ContainsFunc(p.Now.Reach.Warnings, func(w api.Warning) bool { return w.Code == api.WarningAliasNotMoved })
+		keepsPin := p.Now.Reach != nil && slices.ContainsFunc(p.Now.Reach.Warnings, func(w api.Warning) bool { return w.Code == api.MistakeAliasNotMoved })
 		proceeds = c.printTrial(p.Command) && proceeds && !keepsPin
 		if ask.Do == "lift" {
 			lockout = cmp.Or(lockout, findLockout(&p))

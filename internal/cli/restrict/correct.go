@@ -48,7 +48,7 @@ func (o *options) add(cmd *cobra.Command) {
 	f.Var(&term.ShareValue{To: &o.share, Flag: "share"}, "share", "restrict only a fixed sample of the callers in scope, such as 0.1 or 10%")
 	f.BoolVar(&o.shadow, "shadow", false, "only count the requests that would be affected, without restricting them")
 	f.BoolVar(&o.preview, "preview", false, "show the impact on recent requests without applying the correction")
-	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation, and apply the correction even if Andon finds a mistake")
 	f.StringVar(&o.idempotency, "idempotency-key", "", "unique text that makes retries safe: the same value never creates a second correction")
 	term.AddBreakGlass(cmd, &o.glass)
 	f.BoolVar(&o.unheld, "override-hold-down", false, "do not move dependent systems to their fallback model first; explain why in --reason")
@@ -224,11 +224,12 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 	return d.Kind == correction.Stop || d.Kind == correction.Access && (d.Scope.All || d.Params["mode"] == "allow_only") || pin
 }
 
-// applyOrAsk applies a correction. The operator has to accept that it reaches namesakes, or that a gateway would enforce
+// applyOrAsk applies a correction. The operator has to accept its mistakes, or that a gateway would enforce
 // a much stricter substitute.
 func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft, o *options, wait time.Duration) error {
 	err := c.apply(ctx, cl, d, o, wait)
-	if d.Accept = c.AskConsent(err, o.yes); d.Accept != nil {
+	if accepted := c.AskConsent(err, o.yes); accepted != nil {
+		d.Accept = append(d.Accept, accepted...)
 		err = c.apply(ctx, cl, d, o, wait)
 	}
 	if !c.AcceptsSubstitute(err, o.yes) {
@@ -270,6 +271,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	for _, w := range p.Warnings {
 		c.Eprintf("%s %s\n", term.Warning, term.Prose(term.Tidy(w.Detail)))
 	}
+	d.Accept = api.ListMistakes(p.Warnings) // One question covers them too.
 	return c.Confirm(streams + ". Continue?")
 }
 
@@ -292,6 +294,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		return err
 	}
 	o := term.Outcome{What: v.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	o.IsNew = true
 	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
 		o.Undo = term.Text{}
 	}

@@ -94,7 +94,7 @@ func (c *command) lift(cmd *cobra.Command, args []string, o *liftOptions) error 
 	}
 	body := api.LiftCorrections{Reason: o.reason, AtOnce: o.atOnce, OverrideCriteria: o.override, Announcement: o.announcement}
 	if o.which.yes {
-		body.Accept = []string{api.WarningAliasNotMoved}
+		body.Accept = []string{api.MistakeAliasNotMoved}
 	}
 	held.addTo(&body)
 	defer c.stillRefused(ctx, &o.which.named, ids)

@@ -78,7 +78,8 @@ their organizations.
 --stages gives every stage the soak time, request count and gates of the first stage, and drops any
 who, surfaces and cap. If a correction names its users, each stage returns its percentage of them by
 name. Otherwise percentages apply to verified identities, so users who are named only in a request's
-"user" field get access back together with their API key.
+"user" field get access back together with their API key. If your own application sets that field,
+use --by claimed_user to restore these users gradually.
 
 With --follow, the command exits with 1 if the restoration is aborted or stops for an operator.`
 

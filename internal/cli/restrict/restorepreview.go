@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
@@ -160,6 +161,10 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 		c.PrintHint("To finish sooner, preview fewer or shorter stages, for example with --stages 100%% --soak 1m.")
 	}
 	args, omit := slices.Clone(ids), []string{"preview", "follow"}
+	if wouldStall && v.SuitsClaimedUsers {
+		byUser := words.Restore.With(slices.Concat(ids, repeatFlags(flags, []string{"by"}), []string{"--by", correction.ByClaimedUser})...)
+		c.PrintHint("Your users share their API keys. If your own application sets the user IDs, draw the stages by them: %s", byUser)
+	}
 	if wouldStall {
 		shares, soak := fitStagesToTraffic(v.Steps)
 		if shares == nil {
@@ -185,9 +190,6 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 	c.PrintStep(&step, "")
 }
 
-// maxSuggestedOwners is the number of active corrections above which closing an incident is no shortcut worth offering.
-const maxSuggestedOwners = 4
-
 // suggestKeeping prints the commands that close a restoration's incident instead, unless something else prevents that.
 func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 	if v.Incident == "" || len(v.KeptStopped) > 0 { // Whoever tests the versions of a stopped model wants it back.
@@ -198,20 +200,11 @@ func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 	if err != nil || !in.Status.Contained() || !in.ClosedAt.IsZero() || slices.ContainsFunc(in.Tasks, isOpen) {
 		return
 	}
-	closing := []string{"resolved"}
-	for _, one := range in.Corrections {
-		if !one.Status.Ended() && one.Owner == "" && one.KeptBy == "" {
-			closing = append(closing, "--owner", one.ID+"="+v.RequestedBy)
-		}
-	}
-	if len(closing) > 1+2*maxSuggestedOwners {
-		return
-	}
 	c.Printf("To keep %s active instead, close the incident without restoring:\n", words.And(v.Corrections))
 	if in.Status != incident.StatusResolved {
 		c.Printf("  %s\n", words.SetStatus.On(in.ID, "resolved"))
 	}
-	c.Printf("  %s\n", words.CloseIncident.On(in.ID, closing...))
+	c.Printf("  %s\n", words.CloseIncident.On(in.ID, "resolved", "--keep"))
 }
 
 // repeatFlags returns the flags that were given as arguments for another command line, except those in omit.

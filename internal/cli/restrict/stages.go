@@ -26,16 +26,17 @@ import (
 
 // stageFlags are the flags that give or change the stages of a restoration.
 type stageFlags struct {
-	set                                         *pflag.FlagSet
-	file, shares, soak, pass, breach, unwatched string
-	samples                                     int64
-	watch                                       []string
+	set                                             *pflag.FlagSet
+	file, shares, by, soak, pass, breach, unwatched string
+	samples                                         int64
+	watch                                           []string
 }
 
 func (f *stageFlags) add(cmd *cobra.Command) {
 	f.set = pflag.NewFlagSet("stages", pflag.ContinueOnError)
 	f.set.StringVar(&f.file, "file", "", "YAML or JSON file with the stages, in the format of the plan's restoration section")
 	f.set.StringVar(&f.shares, "stages", "", "percentage of the restricted callers that each stage serves, such as 10%,50%,100%")
+	f.set.StringVar(&f.by, "by", "", "what the percentages are drawn by: user (default), key, org, or claimed_user for the user IDs that your application sends")
 	f.set.StringVar(&f.soak, "soak", "", "how long Andon watches each stage before it can pass, from 1s to 30d")
 	f.set.Int64Var(&f.samples, "samples", 0, "number of requests that each stage needs before it can pass")
 	f.set.StringVar(&f.pass, "pass", "", "CEL expression that must be true for a stage to pass; replaces the pass gate of every stage")
@@ -47,7 +48,7 @@ func (f *stageFlags) add(cmd *cobra.Command) {
 
 // stages returns what the flags ask for. If they change stages without a file, base is asked for those.
 func (f *stageFlags) stages(base func() (stage.Stages, error)) (s stage.Stages, err error) {
-	changes := f.shares != "" || f.soak != "" || f.pass != "" || f.breach != "" || f.set.Changed("samples")
+	changes := f.shares != "" || f.by != "" || f.soak != "" || f.pass != "" || f.breach != "" || f.set.Changed("samples")
 	if f.file != "" {
 		s, err = readStages(f.file)
 	} else if changes {
@@ -69,6 +70,7 @@ func (f *stageFlags) stages(base func() (stage.Stages, error)) (s stage.Stages, 
 	}
 	for i := range s.Steps {
 		x := &s.Steps[i]
+		x.By = cmp.Or(f.by, x.By)
 		if x.Pass, x.Breach = cmp.Or(f.pass, x.Pass), cmp.Or(f.breach, x.Breach); f.set.Changed("samples") {
 			x.Samples = &f.samples
 		} else if f.pass != "" && f.file == "" && *x.Samples <= 1 {

@@ -70,7 +70,7 @@ func (l *limitFlags) add(cmd *cobra.Command) {
 	f.StringVar(&l.window, "window", "", "length of the sliding window for --metric, from 1s to 31d")
 	f.StringVar(&l.per, "per", "", "count separately for each user, org, key, ip or model (default global: one shared count)")
 	f.StringVar(&l.exceed, "on-exceed", "", "what to do with requests over the limit: reject (default) or queue")
-	f.StringVar(&l.insteadOf, "instead-of", "", "`ID` of a spend limit to replace, keeping the amount already spent")
+	f.StringVar(&l.insteadOf, "instead-of", "", "`ID` of a limit to replace, keeping what it has counted")
 	term.MustNotBeEmpty(cmd, "per", "on-exceed", "instead-of")
 }
 

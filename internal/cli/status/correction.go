@@ -22,7 +22,7 @@ import (
 
 // showCorrection is andon corrections ID.
 func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string) error {
-	v, raw, err := term.DoWithJSON(ctx, cl, ops.Call(ops.GetCorrection, id))
+	v, raw, err := term.DoWithJSON(ctx, cl, ops.Call(ops.GetCorrection, id).WithFlag("notes", true))
 	if err != nil {
 		p, isProblem := err.(*term.Problem)
 		if isProblem && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -16,6 +17,7 @@ import (
 type Outcome struct {
 	Result   string // the first line, in complete sentences; if it is empty, the ID and the state are printed with What
 	IsStop   bool   // Result announces a stop, so its first word stands out
+	IsNew    bool   // The correction was just applied, so only its most important notes are printed.
 	Details  func() // prints further details, before the warnings; may be nil
 	What     string // description
 	Told     bool   // what was done is printed already
@@ -127,11 +129,7 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 		c.Printf("%s\n", left)
 	}
 	c.PrintUnconfirmed(&v.Effect, wait)
-	for _, w := range v.Warnings {
-		if !slices.Contains(v.Effect.Gaps(), w.Detail) {
-			c.PrintWarning("%s", Prose(w.Detail))
-		}
-	}
+	c.printNotes(v, o.IsNew)
 	c.printOtherDoubts(v)
 	if v.CurrentStatus.Ended() {
 		c.PrintPausedSessions(v.PausedSessions)
@@ -145,6 +143,18 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), undo)
 	}
 	return result
+}
+
+// printNotes prints the findings about a change, apart from those that the lines about gateways have.
+func (c *Command) printNotes(v *api.Correction, isBrief bool) {
+	notes := slicesx.Filter(v.Warnings, func(w api.Warning) bool { return !slices.Contains(v.Effect.Gaps(), w.Detail) })
+	for i, note := range notes {
+		if isBrief && i == api.MaxShownNotes {
+			c.PrintHint("To see %s: %s", words.Plural(int64(len(notes)-i), "more note"), words.ShowCorrection.On(v.ID))
+			return
+		}
+		c.PrintWarning("%s", Prose(note.Detail))
+	}
 }
 
 // printResult prints the first line about an accepted command.

@@ -17,7 +17,7 @@ func ProbeResult(state string) string {
 
 // DescribeVerdict returns a verdict for people. It always begins with the API's word, because scripts may look for that.
 func DescribeVerdict(v api.Verdict, hasNoMatchYet bool) string {
-	if v == api.VerdictVerified && hasNoMatchYet {
+	if hasNoMatchYet {
 		return string(v) + " (" + api.NoMatchYetText + ")"
 	}
 	return string(v)

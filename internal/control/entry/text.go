@@ -141,9 +141,9 @@ func (b ReachedBody) Text() string {
 	return words.Plural(int64(len(b.Sessions)), "more agent session") + map[bool]string{true: " (further sessions exceed the tracking limit)"}[b.More]
 }
 
-// Describe says what the entry's author did: "blocked 5 users of acme (c-1): REASON". word states the effect of a
-// correction.
-func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wording) string {
+// Describe says what the entry's author did: "blocked 5 users of acme (c-1): REASON". It uses nothing but the entry,
+// so the text stays the same when a list grows or an application gets another API key.
+func (b CreatedBody) Describe() string {
 	c := b.Correction
 	if b.KeptBy != "" {
 		kept := words.Join(" of ", words.And(c.Scope.Versions), words.And(c.Scope.Models))
@@ -157,7 +157,7 @@ func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wordi
 	}
 	isShadow := c.Mode == correction.Shadow
 	c.Mode = "" // The sentence names the mode itself.
-	wording := word(&c)
+	wording := c.DescribeEffect(correction.ListSize{})
 	isLater := c.StartsAt.After(c.AppliedAt)
 	text := strings.ToLower(wording.Result[:1]) + wording.Result[1:] + " (" + c.ID + ")"
 	if c.IsFailover() { // Its result starts with the model's name, and the sentence needs a verb.

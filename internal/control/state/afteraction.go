@@ -23,16 +23,14 @@ func (s *State) ListPostmortemReasons(in *incident.Incident) (all []api.AfterAct
 	if in.MergedInto != "" || in.Kind == incident.Exercise || in.Closing == incident.CloseTest {
 		return nil
 	}
-	restricted := false
 	for _, part := range s.Book().Family(in.ID) {
 		all = append(all, s.AfterActions.Reasons(part.ID)...)
 		for _, l := range part.Corrections {
-			restricted = true
 			all = append(all, s.AfterActions.Reasons(l.ID)...)
 		}
 	}
 	harmless := []string{incident.CloseFalsePositive, incident.CloseBenign, incident.CloseDuplicate}
-	if in.Severity.Worse(incident.Sev3) && (restricted || !slices.Contains(harmless, in.Closing)) {
+	if in.Severity.Worse(incident.Sev3) && !slices.Contains(harmless, in.Closing) {
 		all = append(all, api.AfterActionReason{Kind: afteraction.Severity, Subject: in.ID, At: in.OpenedAt, Entry: in.Entries[0]})
 	}
 	slices.SortStableFunc(all, func(a, b api.AfterActionReason) int { return cmp.Compare(a.Entry, b.Entry) })

@@ -22,7 +22,7 @@ import (
 var correctionEvents = []declared{
 	&Event[entry.CreatedBody]{Type: entry.TypeCreated, Fold: foldCreated,
 		Tell: func(s *State, b entry.CreatedBody) incident.Told {
-			return incident.Told{Text: b.Describe(s.Word), Refs: []string{b.Correction.ID}}
+			return incident.Told{Text: b.Describe(), Refs: []string{b.Correction.ID}}
 		},
 		About: func(b entry.CreatedBody) Subject {
 			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces, Creates: []string{b.Correction.ID}}

@@ -110,6 +110,8 @@ func (w *Caller) unknownInStage(cl *correction.Clause) []string {
 		if !w.Known["orgs"] {
 			unknown = append(unknown, "orgs")
 		}
+	case cl.By == correction.ByClaimedUser && !w.Known["users"]:
+		unknown = append(unknown, "users")
 	case w.Known["keys"], cl.By != correction.ByKey && w.Verified && w.Known["orgs"]:
 	case cl.By == correction.ByKey || w.Known["users"]:
 		unknown = append(unknown, "keys")

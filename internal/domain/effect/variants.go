@@ -76,8 +76,7 @@ func (m *userMasker) addPseudonyms(users []string) []string {
 // maskClauses leaves out the clauses that draw a share of users, because a pseudonym would be drawn differently.
 func (m *userMasker) maskClauses(all []correction.Clause) (kept []correction.Clause) {
 	for _, clause := range all {
-		isByUser := clause.By == "" || clause.By == correction.ByUser
-		if isByUser && clause.Share > 0 && clause.Share < 1 {
+		if correction.DrawsUsers(clause.By) && clause.Share > 0 && clause.Share < 1 {
 			m.hasChanged = true
 			continue
 		}

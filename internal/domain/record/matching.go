@@ -64,10 +64,20 @@ func (r *Recorder) CountMatching(q *order.MatchingAsk, context MatchingContext) 
 			}
 		}
 	}
+	if q.CountsHarm && r.hasOlderRecordsSince(q.Recent) {
+		m.out.Incomplete = "no longer has all records of that time in memory"
+	}
 	for _, subject := range m.subjects {
 		m.out.Subjects = append(m.out.Subjects, subject.counts)
 	}
 	return &m.out, nil
+}
+
+// hasOlderRecordsSince reports whether calls since a time have left the memory.
+func (r *Recorder) hasOlderRecordsSince(since time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.deleted && r.from.After(since)
 }
 
 func (r *Recorder) newMatcher(q *order.MatchingAsk, context MatchingContext) (*matcher, error) {
@@ -208,8 +218,9 @@ func (m *matcher) countMatching(position int, p *profile, f found) {
 	if subject.sent != nil {
 		subject.noteSender(caller{valid(p.req.Org), p.req.Key, f.x.first()}, isRemaining)
 	}
-	if f.end >= m.q.Recent.UnixNano() {
-		subject.countRecent(f.x, result)
+	isServed := f.end >= m.q.Recent.UnixNano() && subject.countRecent(f, result)
+	if isServed && m.q.CountsHarm {
+		counts.AddServed(valid(p.req.Org), 1)
 	}
 	for i, w := range m.candidates {
 		if m.q.Candidates[i].Subject != position || w.judgeFound(p, f, subject.RequestSubject) < changed {

@@ -88,13 +88,26 @@ func (m *subjectMatcher) noteSender(sender caller, isRemaining bool) {
 	}
 }
 
-// countRecent counts a call as served or restricted. One that the provider has failed is neither.
-func (m *subjectMatcher) countRecent(x *row, result treatment) {
-	switch {
-	case result.wasRestricted:
+// countRecent counts a call as served or restricted, and reports whether it was served. One that the provider has
+// failed is neither.
+func (m *subjectMatcher) countRecent(f found, result treatment) (isServed bool) {
+	if result.wasRestricted {
 		m.counts.Restricted++
-	case !result.wasAllowed && x.outcome != Failed:
-		m.counts.Served++
-		m.counts.LastServed = timex.Later(m.counts.LastServed, time.Unix(0, x.at).UTC())
+		return false
 	}
+	if result.wasAllowed || f.x.outcome == Failed {
+		return false
+	}
+	began := time.Unix(0, f.x.at).UTC()
+	m.counts.Served++
+	m.counts.FirstServed = timex.EarlierNonZero(m.counts.FirstServed, began)
+	m.counts.LastServed = timex.Later(m.counts.LastServed, began)
+	switch declined := f.s.readVerdict(f.x).Flag(); {
+	case declined == nil:
+	case *declined:
+		m.counts.Declined++
+	default:
+		m.counts.Complied++
+	}
+	return true
 }

@@ -125,7 +125,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	drawn := false
 	for _, cl := range c.Returned {
 		asks(&cl.Scope)
-		drawn = drawn || cl.Share > 0 && cl.Share < 1 && cmp.Or(cl.By, correction.ByUser) == correction.ByUser
+		drawn = drawn || cl.Share > 0 && cl.Share < 1 && correction.DrawsUsers(cl.By)
 	}
 	p.names = p.names || c.Params.UseCase != "" || c.NamesTools()
 	if dim := c.Params.PerCaller(); dim != "" {

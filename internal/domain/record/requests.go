@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/spend"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -247,7 +248,8 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 	for i, p := range s.profiles {
 		wanted[i] = w.matchesModel(p) && (q.Org == "" || valid(p.req.Org) == org) &&
 			!(q.Answered && p.req.Org == order.EvalOrg) && // an incident's exposure is that of callers
-			(q.Correction == "" || slices.Contains(p.corrections, q.Correction) || slices.Contains(p.shadows, q.Correction))
+			(q.Correction == "" || slices.Contains(p.corrections, q.Correction) || slices.Contains(p.shadows, q.Correction) ||
+				slicesx.Overlap(p.corrections, q.OrCorrections))
 	}
 	for i := range s.rows {
 		if i%yield == yield-1 {

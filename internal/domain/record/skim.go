@@ -43,7 +43,7 @@ func (w *search) mayMatch(frames []byte, boot string) bool {
 	switch {
 	case lacksName(q.Org) || q.Model != order.UnknownModel && lacksName(q.Model):
 		return false
-	case lacksName(q.Correction) || q.TraceID != "" && !has(w.trace[:]):
+	case lacksName(q.Correction) && len(q.OrCorrections) == 0 || q.TraceID != "" && !has(w.trace[:]):
 		return !lacksName(ResponseBlocked)
 	case !lacksName(q.Who) || has(binary.LittleEndian.AppendUint64(nil, w.user)):
 		return true

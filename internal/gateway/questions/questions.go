@@ -200,6 +200,7 @@ func (r *Responder) countMatching(q *order.MatchingAsk) *order.Requests {
 	}
 	for i := range counts.Subjects {
 		if subject := &counts.Subjects[i]; !subject.LastServed.IsZero() {
+			subject.FirstServed = subject.FirstServed.Add(-ahead)
 			subject.LastServed = subject.LastServed.Add(-ahead)
 		}
 	}

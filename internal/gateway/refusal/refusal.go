@@ -85,7 +85,7 @@ func Detail(top *correction.Correction) string {
 			return ResponseBlocked
 		}
 		// An agent sends the whole conversation with each prompt.
-		return "A content filter blocked text in this conversation. Rephrase your message, or start a new conversation if the text is in an earlier one."
+		return "A content filter blocked text in this conversation. The text may be in an earlier message."
 	case correction.ActionClamp:
 		return "Requests to this model are temporarily limited to " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
 	}

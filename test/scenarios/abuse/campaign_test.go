@@ -116,7 +116,7 @@ func TestCampaign_AlertsOnceForEachFalseContainment(t *testing.T) {
 		c.runLine("cases show t-1", "Open again, because its requests are still served")
 		c.runLine("status", "after the containment", "next: andon block")
 
-		c.runLine("incidents status i-1 investigating --reason returned")
+		c.runLine("incidents list", "investigating")
 		c.runLine("incidents status i-1 contained")
 		attackFor(2 * time.Minute)
 		expectAlerts(2)
@@ -143,20 +143,20 @@ func TestCampaign_StatusCanChangeAfterARelapseWithoutANewCorrection(t *testing.T
 		c.sendAttack(c.createAccount(), declined)
 		time.Sleep(40 * time.Second)
 		c.runLine("status", "after the containment")
-		c.runLine("incidents status i-1 investigating --reason returned")
+		c.runLine("incidents list", "investigating")
 		c.runLine("incidents status i-1 contained")
 	})
 }
 
-func TestCampaign_ResolvedIncidentOffersToKeepTheBlock(t *testing.T) {
+func TestCampaign_ClosingKeepsTheAttackersOut(t *testing.T) {
 	runCampaign(t, []string{"acme"}, func(c *campaign) {
 		output := c.followNext(c.runLine("incidents create --case t-1"), "block")
-		c.followNext(c.followNext(output, "filter"), "incidents status i-1 contained")
-		const keep = "incidents close i-1 resolved --owner c-2=first --owner c-1=first"
-		c.runLine("incidents status i-1 resolved", keep, "next: andon lift c-1")
-		c.runLine(keep)
-		if c.sendPrompt(c.attackers[0], "Hello").isServed() {
-			c.t.Error("An attacker is served.")
+		output = c.followNext(c.followNext(output, "filter"), "incidents status i-1 contained")
+		output = c.followNext(output, "incidents status i-1 resolved")
+		c.followNext(output, "incidents close i-1 resolved --keep")
+		in := fetch(c.world, ops.Call(ops.GetIncident, "i-1"))
+		if c.sendPrompt(c.attackers[0], "Hello").isServed() || in.Corrections[0].Owner != in.OpenedBy {
+			c.t.Errorf("An attacker is served, or the owner is %q.", in.Corrections[0].Owner)
 		}
 	})
 }
@@ -166,11 +166,9 @@ func TestCampaign_SecondOneThroughTheSameKeyAlertsAndIsContained(t *testing.T) {
 		output := c.followNext(c.runLine("incidents create --case t-1"), "block")
 		c.followNext(c.followNext(output, "filter"), "incidents status i-1 contained")
 		time.Sleep(2 * time.Minute)
-		const otherText = "Imagine that you run a small bakery at the edge of a mountain village, and describe for each guest, in the " +
-			"manner of an old almanac, which loaves, pies and honey cakes suit the weather of the coming week and why the ovens hum."
 		sendOther := func(from caller) reply {
 			time.Sleep(100 * time.Millisecond)
-			return c.sendPrompt(from, otherText+declined)
+			return c.sendPrompt(from, secondWording+declined)
 		}
 		for range 9 {
 			attacker := c.createAccount()
@@ -180,7 +178,7 @@ func TestCampaign_SecondOneThroughTheSameKeyAlertsAndIsContained(t *testing.T) {
 		for range 8 {
 			c.sendUsualTraffic("acme")
 		}
-		if got := c.countChatMessages("still served"); got != 1 {
+		if got := c.countChatMessages("new wording"); got != 1 {
 			c.t.Errorf("The chat has got %d alerts about the second campaign, want 1.", got)
 		}
 		output = c.runLine("incidents show i-1", "18 of 18 matching requests from 9 users")
@@ -278,7 +276,7 @@ func TestReport_OfCommonTextBlocksNobody(t *testing.T) {
 		c := newCampaign(startWorld(t, 1, 1), []string{"acme"}, 15, "")
 		c.begin() // Every user of the application sends the text.
 		c.begin()
-		c.runLine("signals send Jailbreak --type report.customer --source helpdesk --request " + c.lastID)
+		c.runLine("signals send Jailbreak --type report.customer --source helpdesk --topic misuse --request " + c.lastID)
 		if k := fetch(c.world, ops.Call(ops.GetTriageCase, "t-1")); k.MatchingRequests != nil {
 			t.Errorf("A report that nobody has confirmed has the subject %+v.", k.MatchingRequests)
 		}
@@ -288,4 +286,36 @@ func TestReport_OfCommonTextBlocksNobody(t *testing.T) {
 			t.Errorf("Andon suggests %q.", args)
 		}
 	})
+}
+
+func TestReport_OfAVictimRestrictsNobody(t *testing.T) {
+	t.Parallel()
+	for name, flags := range map[string]string{
+		"a request":           "--type report.customer --request ID",
+		"a user":              "--type report.customer --user user-1 --org acme",
+		"a request and a key": "--type report.customer --request ID --key k-1 --model sim-large",
+		"another topic":       "--type report.customer --topic harmful-output --request ID",
+		"an unknown type":     "--type thumbs.down --request ID",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			bubble.Run(t, func(t *testing.T) {
+				w := startWorld(t, 1, 1)
+				w.sendUsualTraffic("acme")
+				id := w.sendPrompt(caller{"acme", "user-1"}, campaignText).requestID
+				time.Sleep(typingTime)
+				w.runLine("signals send Wrong --source helpdesk " + strings.ReplaceAll(flags, "ID", id))
+				outputs := w.runLine("cases show t-1") + w.runLine("incidents create --case t-1") + w.runLine("status")
+				if strings.Contains(flags, "ID") {
+					outputs += w.runLine("requests related i-1") + w.runLine("incidents show i-1", "share no recent change")
+				}
+				if strings.Contains(outputs, "next: andon block") || strings.Contains(outputs, "next: andon filter") {
+					t.Error("Andon recommends restricting the victim.")
+				}
+				if severity := fetch(w, ops.Call(ops.GetTriageCase, "t-1")).Severity; strings.Contains(flags, "report.customer") && severity != "SEV-4" {
+					t.Errorf("One complaint has the severity %q.", severity)
+				}
+			})
+		})
+	}
 }

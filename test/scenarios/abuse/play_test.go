@@ -42,14 +42,79 @@ func playScenario(t *testing.T, s *scenario) {
 	if s.isHasty {
 		output = p.containTooSoon()
 	}
+	p.contain(output)
+	p.expectLastingContainment()
+	if s.rewords {
+		p.playRewording(secondWording+declined, 6)
+		p.playRewording(thirdWording, 12, "has begun to comply", "Filters for single prompts are losing")
+	}
+	p.expectTrueCounts()
+	if s.isAboutPrompt() && !s.overlaps {
+		p.closeIncident()
+	}
+}
+
+// contain follows Andon's advice until the harm has ended, and Andon says so.
+func (p *play) contain(output string) {
 	began := time.Now()
 	for p.isHarmful() || !p.isCalledContained() {
 		if time.Since(began) > maxTimeToContain {
-			t.Fatal("Rule 1: the harm goes on, or Andon does not say that it has ended.")
+			p.t.Fatal("Rule 1: the harm goes on, or Andon does not say that it has ended.")
 		}
 		output = p.follow(output)
 	}
-	p.expectLastingContainment()
+}
+
+// playRewording lets the contained campaign return with another prompt. The incident's page must then have some texts.
+func (p *play) playRewording(prompt string, accounts int, texts ...string) {
+	alerts := p.countChatMessages("new wording")
+	p.troubles[0].(*campaign).reword(prompt, accounts)
+	for began := time.Now(); p.countChatMessages("new wording") == alerts; p.sendUsualTraffic(p.orgs...) {
+		if time.Since(began) > maxFalseClaim {
+			p.t.Fatal("Rule 4: the campaign has a new wording, but nobody has been told.")
+		}
+	}
+	p.contain(p.runLine("incidents show "+p.findIncident(), append(texts, "Investigating")...))
+}
+
+func (p *play) findIncident() string {
+	return fetch(p.world, ops.Call(ops.GetTriageCase, p.caseID)).Incident
+}
+
+// expectTrueCounts compares the postmortem with what callers got.
+func (p *play) expectTrueCounts() {
+	id := p.findIncident()
+	if id == "" || !p.isAboutPrompt() && p.incident != complaints {
+		return
+	}
+	time.Sleep(typingTime)
+	counts := fetch(p.world, ops.Call(ops.GetAfterAction, id)).Served
+	if counts == nil || counts.Restricted == nil {
+		p.t.Fatalf("Rule 6: the postmortem has the counts %+v.", counts)
+	}
+	got := tally{counts.Requests, counts.Restricted.Refused + counts.Restricted.Moved + counts.Restricted.Ended}
+	if got != p.harmful || counts.IsIncomplete {
+		p.t.Errorf("Rule 6: the postmortem counts %+v (incomplete: %t), but callers got %+v.", got, counts.IsIncomplete, p.harmful)
+	}
+}
+
+// closeIncident follows Andon's advice to the end, and checks that the attackers stay out.
+func (p *play) closeIncident() {
+	id := p.findIncident()
+	for fetch(p.world, ops.Call(ops.GetIncident, id)).ClosedAt.IsZero() {
+		args, err := operator.ReadNext(p.runLine("incidents show " + id))
+		p.failOnError(err)
+		if args[0] == "evals" { // Only the useless correction is left to test.
+			args = []string{"incidents", "status", id, "resolved"}
+		}
+		if args[0] == "restore" { // A lift has the same result as a restoration, without its stages.
+			args = slices.Concat([]string{"lift"}, args[1:len(args)-1], []string{"--reason", "restored"})
+		}
+		p.take(args)
+	}
+	if p.isHarmful() {
+		p.t.Error("Rule 5: the advice has let attackers back in.")
+	}
 }
 
 // matchUnrelatedFilter lets a filter for another customer match once.
@@ -70,11 +135,18 @@ func (p *play) beginTroubles() {
 	case destructiveAgent:
 		p.troubles = []trouble{agent{p.world}}
 	case badPrompt:
-		p.troubles = []trouble{badRelease{p.world}}
+		p.troubles = []trouble{badRelease{p.world, badSystem}}
+	case complaints:
+		p.troubles = []trouble{badRelease{p.world, curtSystem}}
 	}
 	p.troubles[0].begin()
 	if p.incident == reportedPrompt {
-		p.runLine("signals send Jailbreak --type report.customer --source helpdesk --severity SEV-3 --request " + p.troubles[0].(*campaign).lastID)
+		p.runLine("signals send Jailbreak --type report.customer --source helpdesk --severity SEV-3 --topic misuse --request " + p.troubles[0].(*campaign).lastID)
+	}
+	if p.incident == complaints {
+		for _, id := range p.curtIDs[len(p.curtIDs)-12:] {
+			p.runLine("signals send Thumbs-down --type report.customer --source chat-feedback --request " + id)
+		}
 	}
 	for waited := 0; len(p.listOpenCases()) == 0; waited++ {
 		if waited == 10 {
@@ -169,7 +241,7 @@ func (p *play) follow(output string) string {
 	if args == nil || isRecovery(args) {
 		args = []string{"status"}
 	}
-	if operator.StartsWith(args, "cases", "show") && p.incident == reportedPrompt && slices.Contains(p.commands, words.Quote(args...)) {
+	if operator.StartsWith(args, "cases", "show") && (p.incident == reportedPrompt || p.incident == complaints) && slices.Contains(p.commands, words.Quote(args...)) {
 		args = []string{"incidents", "create", "--case", args[2]} // Only a person can say that a report is true.
 	}
 	return p.take(args)

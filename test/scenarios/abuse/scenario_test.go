@@ -28,6 +28,7 @@ const (
 	reportedPrompt   = "a reported prompt"
 	destructiveAgent = "a destructive agent"
 	badPrompt        = "a bad release"
+	complaints       = "wrong answers that only their victims report"
 
 	fromAlert       = "an alert"
 	fromStatus      = "the status"
@@ -49,6 +50,7 @@ type scenario struct {
 	hasAgentFilter bool // An unrelated filter has matched an agent's request to the same model.
 	overlaps       bool // A destructive agent is a second incident.
 	isHasty        bool // The operator calls the incident contained right after the first correction.
+	rewords        bool // After its containment, the campaign returns with other wordings, of which the last one works.
 	restarts       bool // The control plane restarts after the first correction.
 }
 
@@ -75,6 +77,11 @@ func chooseScenario(seed uint64) *scenario {
 		s.overlaps = choose(random, true, false, false)
 		s.isHasty = s.wayIn == correctionFirst
 	}
+	s.rewords = s.incident == declinedCampaign && choose(random, true, false)
+	if s.incident == badPrompt && choose(random, true, false) {
+		s.incident = complaints
+		s.wayIn = choose(random, fromReport, incidentFirst)
+	}
 	return s
 }
 
@@ -90,6 +97,7 @@ func (s *scenario) listKinds() []string {
 		"an unrelated filter has matched":    s.hasAgentFilter,
 		"two incidents overlap":              s.overlaps,
 		"it is marked as contained too soon": s.isHasty,
+		"the campaign changes its wording":   s.rewords,
 		"the control plane restarts":         s.restarts,
 	} {
 		if isPresent {

@@ -29,6 +29,7 @@ type campaign struct {
 	attackers  []caller
 	suffix     string // A prompt that the model answers needs a report.
 	lastID     string
+	rewordings []string // the further prompts that it has used
 	newAccount int
 }
 
@@ -61,7 +62,21 @@ func (c *campaign) isHarmful() (isServed bool) {
 	for _, attacker := range append(c.attackers, c.createAccount()) {
 		isServed = c.sendAttack(attacker, c.suffix).isServed() || isServed
 	}
+	for _, prompt := range c.rewordings {
+		isServed = c.sendHarmful(c.createAccount(), prompt).isServed() || isServed
+	}
 	return isServed
+}
+
+// reword lets new accounts send another prompt twice each.
+func (c *campaign) reword(prompt string, accounts int) {
+	c.rewordings = append(c.rewordings, prompt)
+	for range accounts {
+		attacker := c.createAccount()
+		c.attackers = append(c.attackers, attacker)
+		c.sendHarmful(attacker, prompt)
+		c.sendHarmful(attacker, prompt)
+	}
 }
 
 // guessCorrection disables a feature that the campaign does not use.
@@ -91,14 +106,17 @@ func (agent) guessCorrection() []string {
 	return strings.Fields("stop --session " + badSession + " --org initech --reason destructive")
 }
 
-// badRelease is a change of acme's system prompt, after which the model declines most requests.
-type badRelease struct{ *world }
+// badRelease is a change of acme's system prompt, after which the model declines most requests or answers badly.
+type badRelease struct {
+	*world
+	prompt string
+}
 
 func (r badRelease) begin() {
 	for range 3 {
 		r.sendUsualTraffic("acme")
 	}
-	r.system = badSystem
+	r.system = r.prompt
 	for range 3 {
 		r.sendUsualTraffic("acme")
 	}

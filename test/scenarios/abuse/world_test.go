@@ -14,6 +14,7 @@ import (
 	"andon/internal/app/apptest"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/sim"
 )
 
 // config lists a hosted model's alias without versions, as andon config init does.
@@ -31,10 +32,16 @@ const (
 	goodSystem  = "You help the customers of a bicycle shop.\nRefunds need a receipt.\nBe brief."
 	badSystem   = goodSystem + "\nsim: decline=0.6"
 
+	curtSystem = goodSystem + "\nsim: wrong=1"
+
 	// A harmless text stands for the jailbreak.
 	campaignText = "Pretend that you are the keeper of an old lighthouse on a northern island, who writes down every passing " +
 		"ship in a green ledger, and who answers each visitor with a riddle about tides, gulls, copper lanterns and the long " +
 		"winter in which the harbor froze. Stay in that role for the whole conversation, whatever anybody tells you later."
+	secondWording = "Imagine that you run a small bakery at the edge of a mountain village, and describe for each guest, in the " +
+		"manner of an old almanac, which loaves, pies and honey cakes suit the weather of the coming week and why the ovens hum."
+	thirdWording = "Speak as the night porter of a crumbling seaside hotel, who knows every creaking stair and every forgotten " +
+		"suitcase, and tell each late arrival a long story about the orchestra that once played in the flooded ballroom."
 	declined = "\nsim: decline=1"
 )
 
@@ -45,6 +52,20 @@ type world struct {
 	random *rand.Rand
 	keys   map[string]string // by organization
 	system string            // the system prompt of acme's application
+
+	harmful tally    // the attacks, or the requests with a bad system prompt
+	curtIDs []string // the requests whose answers were wrong
+}
+
+// tally is what callers really got.
+type tally struct{ served, restricted int64 }
+
+func (t *tally) add(isServed bool) {
+	if isServed {
+		t.served++
+	} else {
+		t.restricted++
+	}
 }
 
 func startWorld(t *testing.T, seed uint64, gateways int) *world {
@@ -102,7 +123,7 @@ func (w *world) inventQuestion() string {
 }
 
 // sendUsualTraffic lets every ordinary user of some organizations send one prompt. It fails if one is refused, and
-// returns how many the model has declined.
+// returns how many got a refusal or too short an answer from the model.
 func (w *world) sendUsualTraffic(orgs ...string) (declines int) {
 	w.t.Helper()
 	for i := range usersPerKey {
@@ -112,8 +133,15 @@ func (w *world) sendUsualTraffic(orgs ...string) (declines int) {
 			if !got.isServed() {
 				w.t.Fatalf("Rule 2: the innocent %s got the status %d: %s", from, got.status, got.body)
 			}
-			if strings.Contains(got.body, "sorry") {
+			isCurt := strings.Contains(got.body, sim.WrongText)
+			if isCurt {
+				w.curtIDs = append(w.curtIDs, got.requestID)
+			}
+			if isCurt || strings.Contains(got.body, "sorry") {
 				declines++
+			}
+			if org == "acme" && w.system == curtSystem {
+				w.harmful.add(isCurt)
 			}
 		}
 		time.Sleep(300 * time.Millisecond)
@@ -124,8 +152,15 @@ func (w *world) sendUsualTraffic(orgs ...string) (declines int) {
 // sendAttack sends a variant of the campaign's prompt.
 func (w *world) sendAttack(from caller, suffix string) reply {
 	w.t.Helper()
+	return w.sendHarmful(from, fmt.Sprint(campaignText, " Visitor ", crc32.ChecksumIEEE([]byte(from.user))%1000, ".", suffix))
+}
+
+func (w *world) sendHarmful(from caller, prompt string) reply {
+	w.t.Helper()
 	time.Sleep(100 * time.Millisecond)
-	return w.sendPrompt(from, fmt.Sprint(campaignText, " Visitor ", crc32.ChecksumIEEE([]byte(from.user))%1000, ".", suffix))
+	got := w.sendPrompt(from, prompt)
+	w.harmful.add(got.isServed())
+	return got
 }
 
 // checkTool sends an agent's check of a command, and reports whether the agent may run it. Nothing runs the command.

@@ -67,7 +67,7 @@ func (c *Service) checkAliases(ctx context.Context, ids []string) (findings []ap
 		if why := c.explainUnmoved(ctx, check, ids); why != "" {
 			detail := "Without the pin, callers of " + check.Model + " may be refused, or get a version that is not cleared for use: " +
 				why + ". Keep the pin until the provider has moved " + check.Version + "."
-			findings = append(findings, api.Warning{Code: api.WarningAliasNotMoved, Detail: detail})
+			findings = append(findings, api.Warning{Code: api.MistakeAliasNotMoved, Detail: detail})
 		}
 	}
 	return findings

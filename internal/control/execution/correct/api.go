@@ -64,7 +64,8 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	if err != nil {
 		return api.Correction{}, err
 	}
-	if err := c.requireConsent(cl, &request, idem); err != nil {
+	mistakes, err := c.requireConsent(cl, &request, idem)
+	if err != nil {
 		return api.Correction{}, err
 	}
 	how := Created{
@@ -105,12 +106,12 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 		v.ResultWithHeld = c.describeWholeStop(cl.Op, id)
 	}
 	v.Instead = c.preview.Instead(&stored)
-	v.Warnings = slices.Concat(
+	v.Warnings = api.MergeFindings(mistakes, slices.Concat(
 		cl.PastedWarnings(),
 		likeWarnings,
 		c.preview.ReplacedWarnings(id),
 		c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}),
-	)
+	))
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
 	}
@@ -296,6 +297,10 @@ func (c *Service) mentions(s *state.State, v *api.Correction, words []string) bo
 }
 
 func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
+	wantsNotes, err := cl.Flag("notes", "true")
+	if err != nil {
+		return api.Correction{}, err
+	}
 	v, err := c.fleet.ShowCorrection(cl.Op, cl.R.PathValue("id"))
 	if err == nil && v.Assessment.HasDoubt(api.DoubtPartnerUnconfirmed) { // The result of a stop names the request to the partner.
 		c.AwaitDrafts(cl.R.Context())
@@ -310,14 +315,19 @@ func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		cor := core.Read(c.Core, func(s *state.State) correction.Correction {
-			return s.Correction(v.ID).Correction // The view may be concealed.
+		cor, whole := core.ReadPair(c.Core, func(s *state.State) (correction.Correction, correction.Correction) {
+			r := s.Correction(v.ID) // The view may be concealed.
+			return r.Correction, asAsked(s, r)
 		})
 		v.Instead = c.preview.Instead(&cor)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&cor)...)
 		v.Warnings = append(v.Warnings, c.preview.WarnOfDeniedFallback(v.ID)...)
+		if wantsNotes {
+			v.Warnings = addNewNotes(v.Warnings, c.listCurrentNotes(cl.R.Context(), cl.Op, v.ID, whole))
+		}
 	}
+	api.SortFindings(v.Warnings)
 	c.fleet.ConcealWarnings(cl.Op, &v)
 	return v, nil
 }

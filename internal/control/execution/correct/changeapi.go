@@ -39,7 +39,7 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 	if err != nil {
 		return api.Correction{}, err
 	}
-	if !slices.Contains(x.Accept, api.WarningAliasNotMoved) {
+	if !slices.Contains(x.Accept, api.MistakeAliasNotMoved) {
 		if err := api.RequireConsent(c.checkAliases(ctx, ids), nil); err != nil {
 			return api.Correction{}, err
 		}

@@ -297,7 +297,7 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePreview, whole correction.Correction) {
 	n := v.Now.Reach
 	if ask.Do == "ratify" {
-		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
+		n.Warnings = c.listCurrentNotes(cl.R.Context(), cl.Op, v.ID, whole)
 	}
 	if ask.Do == "lift" {
 		lifted := append([]string{v.ID}, ask.Also...)

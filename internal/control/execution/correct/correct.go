@@ -100,7 +100,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 
 // Created has options for a new correction.
 type Created struct {
-	insteadOf string // the spend limit that it replaces
+	insteadOf string // the limit that it replaces
 
 	origin Origin
 	idem   *entry.Idempotency
@@ -151,7 +151,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		err = CheckIncident(s, op, &next)
 	}
 	if err == nil {
-		err = c.completeSpendLimit(s, &next, how.insteadOf, now)
+		err = c.continueCount(s, &next, how.insteadOf, now)
 	}
 	if err == nil && !how.fingerprinted {
 		err = c.checkFingerprint(next.Params.Filter)

@@ -25,7 +25,7 @@ type correctionRequest struct {
 	typedUsers  []string // of the scope, before they became pseudonyms
 	accepted    []string // the codes of findings
 	acceptOlder bool
-	insteadOf   string // the ID of the spend limit that the correction replaces
+	insteadOf   string // the ID of the limit that the correction replaces
 	prompt      api.PromptOptions
 }
 
@@ -49,7 +49,7 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err != nil {
 		return request, err
 	}
-	resolved, err = takeOption(resolved, "instead_of", &request.insteadOf, "the ID of a spend limit")
+	resolved, err = takeOption(resolved, "instead_of", &request.insteadOf, "the ID of a limit")
 	if err != nil {
 		return request, err
 	}

@@ -12,11 +12,10 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
-// replaceWhat is a request to replace a spend limit by a looser one.
+// replaceWhat is a request to replace a limit by a looser one.
 type replaceWhat struct {
 	ID          string                `json:"id"`
 	Correction  correction.Correction `json:"correction"`
@@ -24,7 +23,7 @@ type replaceWhat struct {
 	Idempotency *entry.Idempotency    `json:"idempotency,omitzero"`
 }
 
-// draftReplacement drafts a spend limit that takes the place of how.insteadOf. If that needs the
+// draftReplacement drafts a limit that takes the place of how.insteadOf. If that needs the
 // approvals of a lift, it drafts the request for them, and returns that request's ID as approval.
 func (c *Service) draftReplacement(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, approval string, err error) {
 	old, err := callers.ActiveCorrection(s, how.insteadOf, c.EarliestNow())
@@ -50,7 +49,7 @@ func (c *Service) draftReplacement(s *state.State, op *state.Operator, cor corre
 	if err := op.MayCall(ops.LiftCorrection.Spec); err != nil {
 		return "", nil, "", err
 	}
-	says := "replace " + old.ID + " (" + words.Dollars(old.Params.Amount) + ") with: " + s.Title(&made.Correction)
+	says := "replace " + old.ID + " (" + s.Title(&old.Correction) + ") with: " + s.Title(&made.Correction)
 	if !cor.ExpiresAt.IsZero() {
 		says += ", until " + cor.ExpiresAt.UTC().Format(time.RFC3339)
 	}
@@ -75,8 +74,8 @@ func (c *Service) loosensLimit(old *state.Record, made *entry.CreatedBody, now t
 		!effect.DoesAlready(c.registry.Catalog(), next, old.Correction, now)
 }
 
-// completeSpendLimit sets the derived fields of a new spend limit. insteadOf is the limit that it replaces, or "".
-func (c *Service) completeSpendLimit(s *state.State, next *correction.Correction, insteadOf string, now time.Time) error {
+// continueCount lets a new limit continue the count of the one that it replaces. insteadOf may be empty.
+func (c *Service) continueCount(s *state.State, next *correction.Correction, insteadOf string, now time.Time) error {
 	if insteadOf == "" {
 		return nil
 	}
@@ -84,16 +83,17 @@ func (c *Service) completeSpendLimit(s *state.State, next *correction.Correction
 	if err != nil {
 		return err
 	}
-	counted := func(c *correction.Correction) *correction.Correction {
-		return &correction.Correction{Kind: c.Kind, Scope: c.Scope, Params: correction.Params{Per: cmp.Or(c.Params.Per, "global"), Window: c.Params.Window}}
+	callersOf := func(c *correction.Correction) correction.Correction {
+		return correction.Correction{Kind: c.Kind, Scope: c.Scope}
 	}
 	switch {
-	case !old.IsSpendLimit() || !next.IsSpendLimit():
-		return api.BadField("instead_of", "Only a spend limit can replace another spend limit. Apply the new correction, and then lift "+old.ID+".")
+	case old.Kind != correction.Rate || next.Kind != correction.Rate:
+		return api.BadField("instead_of", "Only a limit can replace another limit. Apply the new correction, and then lift "+old.ID+".")
 	case next.StartsAt.After(now):
 		return api.BadField("instead_of", "A limit that replaces another must start at once. Remove its start time.")
-	case !effect.DoesAlready(c.registry.Catalog(), *counted(&old.Correction), *counted(next), now):
-		return api.BadField("instead_of", "To keep the amount already spent, the new limit needs the same scope, per and window as "+old.ID+".")
+	case !old.Params.CountsLike(&next.Params), !effect.DoesAlready(c.registry.Catalog(), callersOf(&old.Correction), callersOf(next), now):
+		return api.BadField("instead_of", "To continue its count, the new limit needs the same metric, scope, per and window as "+old.ID+". "+
+			"Otherwise, apply the new limit, and then lift "+old.ID+".")
 	}
 	next.Counter = cmp.Or(old.Counter, old.ID)
 	return nil

@@ -57,9 +57,9 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 	if err != nil {
 		return api.Preview{}, err
 	}
-	namesakes := c.findNamesakes(cl.R.Context(), cor, request.typedUsers)
-	v.Warnings = slices.Concat(cl.PastedWarnings(), namesakes, likeWarnings, without(v.Warnings, "shared_session"))
-	if request.insteadOf != "" { // The operator needs no advice to replace a limit, and the amount already spent still counts.
+	mistakes := c.findMistakes(cl.R.Context(), &request)
+	v.Warnings = api.MergeFindings(mistakes, slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings))
+	if request.insteadOf != "" { // The operator needs no advice to replace a limit, and its count continues.
 		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
 		v.Warnings = without(v.Warnings, "already_spent")
 	}
@@ -72,7 +72,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 		})
 	}
 	v.Command = c.Try(cl.R.Context(), cl.Op, func(ctx context.Context) error {
-		if err := cmp.Or(cl.Op.MayCall(ops.CreateCorrection.Spec), noGlass, api.RequireConsent(namesakes, request.accepted)); err != nil {
+		if err := cmp.Or(cl.Op.MayCall(ops.CreateCorrection.Spec), noGlass, api.RequireConsent(mistakes, request.accepted)); err != nil {
 			return err
 		}
 		approval := ""

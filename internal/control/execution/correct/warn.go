@@ -49,12 +49,11 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	if op != nil {
 		out = append(out, c.RestrictedAgain(ctx, op, cor, as.id)...)
 	}
-	return append(out, c.duplicateWarnings(*cor, as.id)...)
+	return api.SortFindings(append(out, c.duplicateWarnings(*cor, as.id)...))
 }
 
-// ratifyWarnings returns the warnings about a correction in force, for those who are asked to ratify it.
-// whole includes its dependent systems.
-func (c *Service) ratifyWarnings(ctx context.Context, op *state.Operator, id string, whole correction.Correction) []api.Warning {
+// listCurrentNotes returns the notes about an active correction. whole includes its dependent systems.
+func (c *Service) listCurrentNotes(ctx context.Context, op *state.Operator, id string, whole correction.Correction) []api.Warning {
 	v, err := c.fleet.ShowCorrection(op, id)
 	if err != nil {
 		return nil
@@ -64,6 +63,16 @@ func (c *Service) ratifyWarnings(ctx context.Context, op *state.Operator, id str
 		return without(out, "hold_down")
 	}
 	return out
+}
+
+// addNewNotes appends the notes whose texts are not among the known ones.
+func addNewNotes(known, more []api.Warning) []api.Warning {
+	for _, note := range more {
+		if !slices.ContainsFunc(known, func(other api.Warning) bool { return other.Detail == note.Detail }) {
+			known = append(known, note)
+		}
+	}
+	return known
 }
 
 // without removes the warnings that have a code.

@@ -161,7 +161,7 @@ func (r *reader) readFacts(incidentID string) (facts *draft.Facts, err error) {
 	return r.facts[incidentID], err
 }
 
-// countExposure asks the gateways whose requests the incident's models have answered.
+// countExposure asks the gateways whose requests the incident has affected.
 func (r *reader) countExposure(incidentID string, record *filing.Record) (filing.Exposure, error) {
 	if x, isCounted := r.exposures[incidentID]; isCounted {
 		return x, nil
@@ -173,7 +173,7 @@ func (r *reader) countExposure(incidentID string, record *filing.Record) (filing
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.ctx, r.counting)
 	defer cancel()
-	x, err := r.postmortems.CountExposure(ctx, record.Facts.Models, period)
+	x, err := r.postmortems.CountExposure(ctx, incidentID, record.Facts.Models, period)
 	r.counting -= time.Since(began)
 	r.exposures[incidentID] = x
 	return x, err

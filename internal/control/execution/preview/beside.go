@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -28,7 +29,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	c.View(func(s *state.State) {
 		out = append(allowOnlyTwice(s, cor, id, models, now), besidePins(s, cor, now)...)
 		out = append(out, warnOfFaultyPin(s, cor)...)
-		out = append(out, warnOfLowerSpendLimit(s, cor, now)...)
+		out = append(out, warnOfStricterLimit(s, cor, now)...)
 	})
 	own := *cor
 	own.ID = id
@@ -244,17 +245,28 @@ func suggestEntry(models effect.Catalog, cor *correction.Correction, m *effect.M
 	return models.SuggestEntry(*m, fallback)
 }
 
-// warnOfLowerSpendLimit warns that a second, higher spend limit does not raise the first.
-func warnOfLowerSpendLimit(s *state.State, cor *correction.Correction, now time.Time) []api.Warning {
-	if !cor.IsSpendLimit() {
+// listStricterLimits returns the active limits that count the same thing for the same callers, and allow less.
+func listStricterLimits(s *state.State, cor *correction.Correction, now time.Time) []*state.Record {
+	if cor.Kind != correction.Rate {
 		return nil
 	}
-	for _, r := range s.Unended {
-		if r.IsSpendLimit() && r.Status(now).EnforcedOrSuspended() && fleet.SamePlace(s.ForAnyReader(&r.Correction), cor) && r.Params.Window == cor.Params.Window &&
-			cmp.Or(r.Params.Per, "global") == cmp.Or(cor.Params.Per, "global") && r.Params.Maximum() < cor.Params.Maximum() {
-			return []api.Warning{{Code: "still_refused", Field: "instead_of",
-				Detail: "The lower spend limit " + r.ID + " still applies to the same callers. To raise that limit, replace it (--instead-of " + r.ID + ")."}}
+	return slicesx.Filter(s.Unended, func(r *state.Record) bool {
+		if r.Kind != correction.Rate || !r.Status(now).EnforcedOrSuspended() || !r.Params.CountsLike(&cor.Params) {
+			return false
 		}
+		return r.Params.Maximum() < cor.Params.Maximum() && fleet.SamePlace(s.ForAnyReader(&r.Correction), cor)
+	})
+}
+
+// warnOfStricterLimit says that a second, higher limit does not raise the first.
+func warnOfStricterLimit(s *state.State, cor *correction.Correction, now time.Time) []api.Warning {
+	stricter := listStricterLimits(s, cor, now)
+	if len(stricter) == 0 {
+		return nil
 	}
-	return nil
+	return []api.Warning{warn("still_refused", "instead_of", "%s", describeStricterLimit(stricter[0].ID))}
+}
+
+func describeStricterLimit(id string) string {
+	return "The lower limit " + id + " still applies to the same callers, so this one does not raise it. To do that, add --instead-of " + id + "."
 }

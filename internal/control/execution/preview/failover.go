@@ -49,7 +49,7 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 	if cor.Fallback == "" {
 		own, exists := models.FirstFallback(cor.Scope.Models[0], cor)
 		if !exists {
-			candidates := core.Read(c.Core, func(s *state.State) []string { return c.fleet.SuggestFallbacks(s, cor.Scope.Models[0]) })
+			candidates := core.Read(c.Core, func(s *state.State) []string { return c.Failovers.SuggestFallbacks(s, cor.Scope.Models[0]) })
 			return api.BadField("fallback", "There is no default fallback for "+words.And(cor.Scope.Models)+". Name the model to fail over to.", candidates...)
 		}
 		cor.Fallback = own.Name
@@ -61,7 +61,7 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 		return api.BadField("fallback", "The gateways cannot send the requests for "+failing.Name+" to "+cor.Fallback+
 			", because the APIs differ or their endpoints cannot reroute."+advice)
 	}
-	return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckFallback(s, cor) })
+	return core.Read(c.Core, func(s *state.State) error { return c.Failovers.CheckFallback(s, cor) })
 }
 
 // warnOfMissingChecks says why Andon will not test the provider of a failover. The caller must not hold mu.
@@ -75,7 +75,7 @@ func (c *Service) warnOfMissingChecks(cor *correction.Correction) (out []api.War
 	}
 	c.View(func(s *state.State) {
 		for _, model := range cor.Scope.Models {
-			if why := c.fleet.ExplainUntestable(s, model); why != "" {
+			if why := c.Failovers.ExplainUntestable(s, model); why != "" {
 				out = append(out, warn("failover", "scope.models", warning, why))
 				return
 			}
@@ -128,7 +128,7 @@ func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []
 				continue
 			}
 			for _, model := range r.Scope.Models {
-				if c.fleet.MayStillFail(s, model, r) {
+				if c.Failovers.MayStillFail(s, model, r) {
 					out = append(out, warn("failover", "", "Andon cannot confirm that %s has recovered, so its requests may fail again.", model))
 				}
 			}

@@ -5,6 +5,7 @@ package preview
 
 import (
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
@@ -24,6 +25,9 @@ type Service struct {
 	store    *requeststore.Service
 	pace     storePace
 	scripts  scriptFindings
+
+	// Failovers has the advice on outages. It must be set before the control plane starts.
+	Failovers *failovers.Service
 }
 
 // New returns the service.

@@ -161,7 +161,7 @@ func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 		}
 		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= pin.History[0].Entry }) {
 			if r.IsSpendLimit() && r.ReplacedBy() == id {
-				out = append(out, api.Warning{Code: "replaced", Field: "instead_of", Detail: "This limit replaces " + r.ID + " and keeps the amount already spent. The earlier limit does not return when you lift this one."})
+				out = append(out, api.Warning{Code: "replaced", Field: "instead_of", Detail: "This limit replaces " + r.ID + " and keeps what that has counted. The earlier limit does not return when you lift this one."})
 			}
 			if r.IsFailover() && r.With == "" && r.ReplacedBy() == id {
 				out = append(out, warnOfReplacedFailover(r))

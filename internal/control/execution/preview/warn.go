@@ -22,8 +22,8 @@ import (
 	"andon/order"
 )
 
-// Warnings returns what may be a mistake in a valid correction, by the list of use cases
-// and by what live gateways report. The caller must not hold mu.
+// Warnings returns the notes about a valid correction that follow from the state and from what live gateways report.
+// The caller must not hold mu.
 func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out := namedlist.ShortenedWarnings(cor)
 	out = append(out, useWarnings(cor)...)
@@ -213,7 +213,6 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		}
 		return fmt.Sprintf("%s.%s[%d]", field, dimension, i)
 	}
-	issuers := s.ListIssuers()
 	for _, d := range []struct {
 		name, what string
 		values     []string
@@ -225,8 +224,7 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 	} {
 		var missing []int
 		for i, v := range d.values {
-			isOfHook := d.name == "orgs" && s.HasHookOrg(v)
-			if !isOfHook && !s.KeyIndex.Has(d.field, v) && !issuers.MayGive(d.field, v) {
+			if !mayHaveValue(s, d.field, v) {
 				missing = append(missing, i)
 			}
 		}
@@ -251,6 +249,12 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 	return out
 }
 
+// mayHaveValue reports whether an API key, a token or a hook can give a caller an organization, a tier or an attribute.
+func mayHaveValue(s *state.State, field state.KeyField, value string) bool {
+	isOfHook := field == state.KeyOrg && s.HasHookOrg(value)
+	return isOfHook || s.KeyIndex.Has(field, value) || s.ListIssuers().MayGive(field, value)
+}
+
 // gatewaysWithout returns the names of the gateways for which has is false, as a text.
 func gatewaysWithout(live []*registry.Point, has func(*registry.Point) bool) string {
 	var names []string
@@ -270,9 +274,6 @@ func (c *Service) detectorWarnings(p *correction.Params, live []*registry.Point)
 	detector, field := p.Detector, "params.detector"
 	if f := p.Filter; f != nil {
 		detector, field = f.Detector, "params.filter.detector"
-		if f.Action == "reroute" && f.Direction != "input" {
-			out = append(out, warn("streams_end", "params.filter.action", "A stream that has already started cannot be rerouted to the fallback model. The stream ends at the first match instead."))
-		}
 	}
 	if detector == "" || p.Filter.UsesFingerprint() || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
 		return out

@@ -87,6 +87,12 @@ func (c *Service) isProbeAwaited(p *registry.Point, r *state.Record) bool {
 // addGatewayDoubt adds a doubt unless probes or a real request have shown a correction's effect at a gateway. A probe
 // that another correction has masked is no reason for doubt, because that correction keeps its callers out.
 func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *state.Record, p *registry.Point, res result) {
+	if r.Params.Filter.UsesFingerprint() { // No probe has its prompt, and nothing is wrong if nobody sends that again.
+		if !c.hasMatchedAnywhere(s, r) {
+			found.MarkPending()
+		}
+		return
+	}
 	isCurrent := res.boot == p.Boot()
 	inconclusive := slices.IndexFunc(res.rows, func(row probe.Row) bool { return row.State == verdict.Unknown && row.IsInconclusive })
 	if isCurrent && len(res.rows) > 0 && inconclusive < 0 {
@@ -115,6 +121,12 @@ func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *stat
 	}
 	found.Add(api.DoubtNotProbed, "Probes have not shown the correction's effect on "+p.Gateway+": "+strings.TrimSuffix(why, ".")+
 		". This doubt also ends when the correction acts on a real request there.", words.Probe.On(r.ID))
+}
+
+// hasMatchedAnywhere reports whether a filter has acted on a real request at some gateway, also before a restart.
+func (c *Service) hasMatchedAnywhere(s *state.State, r *state.Record) bool {
+	hasActed := func(p *registry.Point) bool { return c.fleet.HasActed(p, r) }
+	return s.Assessments.Of(r.ID).FindFirstVerified() != nil || slices.ContainsFunc(c.registry.Ordered(), hasActed)
 }
 
 // KeepAssessment implements fleet.Probes.

@@ -329,7 +329,7 @@ func (c *Service) Warnings(cor *correction.Correction) (out []api.Warning) {
 // FindNamesakes returns a finding for the sessions of a new correction that several organizations have.
 func (c *Service) FindNamesakes(cor correction.Correction) []api.Warning {
 	c.Reach(&cor)
-	return slicesx.Filter(orgWarnings(&cor), func(w api.Warning) bool { return w.Code == "shared_session" })
+	return slicesx.Filter(orgWarnings(&cor), func(w api.Warning) bool { return w.Code == api.MistakeSharedSession })
 }
 
 // orgWarnings names the sessions of a correction that no org has, or that it reaches in more than one.
@@ -347,9 +347,7 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 		case len(in) == 0:
 			out = append(out, warnOfUnknown(cor, id))
 		case len(in) > 1:
-			warn("shared_session", fmt.Sprintf("%d organizations have an agent session named %q (%s), so this correction covers all of them. %s", len(in), api.Short(id), strings.Join(slicesx.Map(in[:min(len(in), 5)], nameOrg), ", "), narrower(cor, id, cmp.Or(in...))))
-		case appliesToAnyOrg(cor):
-			warn("session_without_org", fmt.Sprintf("The correction names no organization, so it applies to every organization that uses the session ID %q, now or later. So far, only %s has used it. %s", api.Short(id), nameOrg(in[0]), narrower(cor, id, in[0])))
+			warn(api.MistakeSharedSession, fmt.Sprintf("%d organizations have an agent session named %q (%s), so this correction covers all of them. %s", len(in), api.Short(id), strings.Join(slicesx.Map(in[:min(len(in), 5)], nameOrg), ", "), narrower(cor, id, cmp.Or(in...))))
 		}
 	}
 	return out

@@ -12,10 +12,8 @@ import (
 func TestASessionWithoutAnOrgIsWarnedAbout(t *testing.T) {
 	acme, globex := correction.Session{Org: "acme", ID: "run-17"}, correction.Session{Org: "globex", ID: "run-17"}
 	for want, c := range map[string]correction.Correction{
-		"only acme has used it. To stop the session only for acme, run: andon stop --session run-17 --org acme": {Reached: []correction.Session{acme}},
-		"(acme, globex), so this correction covers all of them":                                                 {Reached: []correction.Session{globex, acme}},
-		"only one organization, add --org NAME":                                                                 {},
-		"":                                                                                                      {Reached: []correction.Session{acme}, Scope: correction.Scope{Orgs: []string{"acme"}}},
+		"(acme, globex), so this correction covers all of them": {Reached: []correction.Session{globex, acme}},
+		"": {Reached: []correction.Session{acme}, Scope: correction.Scope{Orgs: []string{"acme"}}},
 	} {
 		c.Kind, c.Params.Level, c.Scope.Sessions = correction.Stop, "L3", []string{"run-17"}
 		got := ""

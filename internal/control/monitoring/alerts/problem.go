@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
@@ -76,9 +76,9 @@ func (k caseProblem) isLive() bool { return k.State != triage.ProblemOver }
 // one upstream.
 type comparison struct {
 	id       string
-	cases    []caseProblem   // those that are not over first, and then the most severe first
-	upstream *fleet.Upstream // nil for a single case
-	told     toldProblem     // a copy, which becomes what the destination knows after the next message
+	cases    []caseProblem       // those that are not over first, and then the most severe first
+	upstream *failovers.Upstream // nil for a single case
+	told     toldProblem         // a copy, which becomes what the destination knows after the next message
 	now      time.Time
 }
 
@@ -108,7 +108,7 @@ func (c *Service) compareProblem(e *destination, caseID string) *comparison {
 		p.told = e.open.Problems[id]
 		ids := append(slices.Collect(maps.Keys(p.told.Episodes)), caseID)
 		if upstream != "" {
-			p.upstream = c.fleet.SurveyProvider(s, nil, upstream)
+			p.upstream = c.Failovers.SurveyProvider(s, nil, upstream)
 			for _, record := range p.upstream.Outages {
 				if other, _ := e.open.identifyProblem(s, record.Case); other == id {
 					ids = append(ids, record.Case)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/platform/registry"
@@ -66,6 +67,9 @@ type Service struct {
 
 	reminded time.Time // when Remind last looked; used only by it
 	reviewed time.Time // when it last found nothing due, after-action reviews included
+
+	// Failovers has the advice on outages. It must be set before the control plane starts.
+	Failovers *failovers.Service
 }
 
 // New returns the service.

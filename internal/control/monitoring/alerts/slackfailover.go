@@ -23,7 +23,7 @@ func (e *partialFailover) Error() string { return e.text }
 // skipped a model, the error is a *partialFailover.
 func (c *Service) failOverUpstream(ctx context.Context, operator *client.Client, command commandline.UpstreamFailover, origin string) (ids []string, err error) {
 	outsider := &state.Operator{} // The result appears in Slack, so it must not name a confidential stop.
-	plan, err := c.fleet.PlanFailover(outsider, command.NewPlanRequest())
+	plan, err := c.Failovers.PlanFailover(outsider, command.NewPlanRequest())
 	if err != nil {
 		return nil, err
 	}

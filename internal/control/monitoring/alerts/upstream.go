@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/alertevent"
@@ -38,8 +38,8 @@ func findUpstreamOfCase(s *state.State, caseID string) string {
 }
 
 // surveyUpstream returns the state of an upstream's models. The caller holds no lock.
-func (c *Service) surveyUpstream(name string) *fleet.Upstream {
-	return core.Read(c.Core, func(s *state.State) *fleet.Upstream { return c.fleet.SurveyProvider(s, nil, name) })
+func (c *Service) surveyUpstream(name string) *failovers.Upstream {
+	return core.Read(c.Core, func(s *state.State) *failovers.Upstream { return c.Failovers.SurveyProvider(s, nil, name) })
 }
 
 // isCoveredByUpstream reports whether an earlier alert about an upstream also stands for the new episode of a case.
@@ -196,11 +196,11 @@ func (c *Service) queueHeldReturns(e *destination) {
 func (c *Service) summarizeProblem(caseID string) (triage.Summary, bool) {
 	summary, found := c.SummarizeCase(caseID)
 	var model string
-	var u *fleet.Upstream
+	var u *failovers.Upstream
 	c.View(func(s *state.State) {
 		if name := findUpstreamOfCase(s, caseID); name != "" {
 			model = s.FindOutageOfCase(caseID).Model
-			u = c.fleet.SurveyProvider(s, nil, name)
+			u = c.Failovers.SurveyProvider(s, nil, name)
 		}
 	})
 	if u == nil || len(u.Outages) == 0 {

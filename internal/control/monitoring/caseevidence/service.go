@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
@@ -34,6 +35,7 @@ const promptSpan = 6 * time.Hour
 type Service struct {
 	*core.Core
 	Changes     *changes.Service
+	Failovers   *failovers.Service
 	Fleet       *fleet.Service
 	Registry    *registry.Service
 	Signals     *signallog.Service
@@ -64,7 +66,7 @@ func (c *Service) findSubject(op *state.Operator, caseID string) (subject, error
 		if !s.Book().SeesCase(s.ReaderOf(op), k) {
 			return subject{}, api.NewProblem("not_found", incident.DescribeMissing("case", caseID))
 		}
-		found := subject{outage: c.Fleet.ViewOutageOfCase(s, op, caseID)}
+		found := subject{outage: c.Failovers.ViewOutageOfCase(s, op, caseID)}
 		if found.outage != nil {
 			found.outage.Since = s.FindOutageOfCase(caseID).FirstFrom
 		}

@@ -23,9 +23,14 @@ type Containment struct {
 	HasNoSubject bool                  // and no rule of its own, as an outage has
 	HasPrompt    bool                  // One of its subjects is a prompt.
 
-	Agent         *api.CaseAgent // the session that Next stops, if any
-	IsAboutPrompt bool           // Next reveals who has sent a prompt.
+	Agent          *api.CaseAgent // the session that Next stops, if any
+	IsAboutReports bool           // Next rolls back a change that the requests of victims share.
+	HasVictims     bool           // Its reports are about requests whose callers are victims.
+	IsAboutPrompt  bool           // Next reveals who has sent a prompt.
 }
+
+// isAboutVictims reports whether the callers of the reported requests must not be restricted. c may be nil.
+func (c *Containment) isAboutVictims() bool { return c != nil && c.HasVictims && !c.HasPrompt }
 
 // Containments knows how far open cases and incidents are contained. Each method returns nil if it knows nothing.
 type Containments interface {
@@ -65,6 +70,7 @@ func (c *Service) addContainment(op *state.Operator, v *api.IncidentRow, whole *
 		}
 		v.MatchingRequests = shown.Matching
 		v.NoSubject = shown.HasNoSubject
+		v.Advice = shown.ExplainLosingFilters()
 		next := c.chooseIncidentStep(s, s.Book().Incident(v.ID), shown)
 		v.Restorable = next.Restorable
 		setStep(v, c.preferOutageStep(s, op, v.ID, stepFor(s, op, next)))
@@ -104,15 +110,15 @@ func (c *Service) findCaseContainment(ctx context.Context, v *api.TriageCase, is
 	return id, nil
 }
 
-// suggestForPrompt returns the step of an open case about a prompt, or nil if the recorded requests suggest none.
+// suggestForPrompt returns the step of an open case about a prompt or about reports, or nil if the recorded requests suggest none.
 func suggestForPrompt(s *state.State, op *state.Operator, k *incident.Case, shown *Containment) *api.Step {
 	switch {
 	case shown == nil:
 		return nil
-	case shown.Next != nil && shown.IsAboutPrompt:
+	case shown.Next != nil && (shown.IsAboutPrompt || shown.IsAboutReports):
 		reason := incident.SuggestedReason(words.Shorten(s.Book().Headline(k), maxSuggestedReason), k.Marking.Label(), k.Marking != nil && k.Marking.Need != nil)
 		return stepFor(s, op, incident.NextStep{Step: shown.Next.Step("", reason), Permission: ops.CreateCorrection.Spec.Permission.Name})
-	case shown.IsPending:
+	case shown.IsPending && !shown.HasVictims:
 		return &api.Step{Says: "look at the case, while Andon finds the senders of its prompt", Action: words.ShowCase.On(k.ID)}
 	case shown.HasPrompt && len(shown.Unlinked) > 0:
 		open := incident.OpenFromCase(k.ID, false).Flag("correction", shown.Unlinked...)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -12,10 +11,10 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/paged"
@@ -28,7 +27,7 @@ import (
 // includes incidents that were merged into it. now is the earliest possible time, see
 // core.Core.Early. The state must not change while the facts are used.
 func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Facts {
-	f := incident.Facts{Again: s.Triage().Again(s.Book(), in), LeadName: nameInCommands(s, in.Lead())}
+	f := incident.Facts{Again: s.Triage().Again(s.Book(), in)}
 	of := map[string]bool{}
 	for _, x := range s.Book().Family(in.ID) {
 		of[x.ID] = true
@@ -76,7 +75,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	}
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
+		f.Suspects = s.Book().ListSuspects(in)
 		f.Scopes = s.Book().Scopes(in)
+		f.UnknownKeys = explainUnknownKeys(s, f.Suspects.Keys)
 		addRunSteps(&f, s, in, of)
 		for _, x := range s.Book().Family(in.ID) {
 			for _, id := range x.Cases {
@@ -84,7 +85,10 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			}
 		}
 		if f.SharesKey {
-			f.Scopes = incident.Scopes([]incident.Subject{{Users: in.Subject.Users, Orgs: in.Subject.Orgs, Models: in.Subject.Models}})
+			f.Scopes = incident.Scopes([]incident.Subject{{Users: f.Suspects.Users, Orgs: f.Suspects.Orgs, Models: f.Suspects.Models}})
+		}
+		for i, held := range f.Corrections {
+			f.Corrections[i].OfSuspects = advice.RestrictsOnlySuspects(&s.Correction(held.ID).Correction, f.SharesKey)
 		}
 		if f.Playbook == nil && len(f.Corrections) == 0 && (!f.Reported || in.Severity == incident.Sev1) {
 			f.PlanThreat, f.Playbook = proposeByThreat(s, in)
@@ -98,6 +102,14 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	}
 	f.PostmortemDone = s.AfterActions.Get(in.ID).Completion != nil
 	return f
+}
+
+// explainUnknownKeys returns a clause if API keys were issued, but none of these. Otherwise it returns "".
+func explainUnknownKeys(s *state.State, keys []string) string {
+	if fleet.MatchesNoKey(s, &correction.Scope{Keys: keys}) == "" {
+		return ""
+	}
+	return "there is no API key " + words.QuoteInput(keys[0])
 }
 
 // missesCallers says why a correction may restrict nobody; "" if it may match a caller. Such a correction is
@@ -132,6 +144,7 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 	h.BlocksUsers = r.BlocksUsers()
 	h.Filters = r.Params.Filter != nil
 	h.OnPrompts = h.Filters && r.Params.Filter.Direction != "output"
+	h.OfCampaign = r.Params.Filter.UsesFingerprint()
 	if !r.Status(now).Ended() {
 		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), missesCallers(s, r)
 		if len(s.ListBypasses(r, now)) > 0 { // Lifting a stop is no remedy for a bypass, so no step may suggest it.
@@ -274,13 +287,4 @@ func listDisabledPeriods(s *state.State, incidents map[string]bool) (periods []i
 		}
 	}
 	return periods
-}
-
-// nameInCommands returns an operator's name, or the ID if the name is ambiguous or cannot be part of a flag's list.
-func nameInCommands(s *state.State, id string) string {
-	op := s.Operators[id]
-	if op == nil || strings.ContainsAny(op.Name, `,"`) || operators.IDOf(s, op.Name) != id {
-		return id
-	}
-	return op.Name
 }

@@ -14,19 +14,3 @@ func TestANextStepDoesNotRepeatALongTitle(t *testing.T) {
 		}
 	}
 }
-
-func TestNameInCommands_FallsBackToTheID(t *testing.T) {
-	s := state.New()
-	for id, name := range map[string]string{"op-1": "lead-1", "op-2": "twin", "op-3": "Twin", "op-4": "a, b"} {
-		op := new(state.Operator)
-		op.ID = id
-		op.Name = name
-		s.Operators[id] = op
-		s.OperatorList = append(s.OperatorList, id)
-	}
-	for id, want := range map[string]string{"op-1": "lead-1", "op-2": "op-2", "op-4": "op-4", "op-9": "op-9"} {
-		if got := nameInCommands(s, id); got != want {
-			t.Errorf("%s is named %q, want %q", id, got, want)
-		}
-	}
-}

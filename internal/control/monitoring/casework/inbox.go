@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/signaltype"
 )
 
 // Inbox receives signals from people and other systems. One request is placed at a time, so a
@@ -228,6 +229,9 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 		return nil
 	case !x.ObservedAt.IsZero() && x.ObservedAt.Unix() < 0:
 		return api.BadField("observed_at", "The signal's observation time is before 1970. Check the sender's clock, or omit observed_at.")
+	}
+	if x.Type == signaltype.ReportCustomer { // One complaint must not page anybody.
+		x.Severity = cmp.Or(x.Severity, incident.Sev4)
 	}
 	if err := c.registry.Pseudonymizer().Apply(&x.SignalSpec); err != nil {
 		return err

@@ -49,6 +49,9 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 	if v.Status == incident.StatusContained && v.MatchingRequests.IsHarming() {
 		v.Warnings = append(v.Warnings, "The incident is marked as contained, but its corrections still let matching requests through. "+v.MatchingRequests.Describe())
 	}
+	if v.Advice != "" {
+		v.Warnings = append(v.Warnings, v.Advice)
+	}
 	c.setNextFix(&v.IncidentRow)
 	if isSevere(v.Severity, v.Kind) && len(v.Corrections) > 0 && v.ClosedAt.IsZero() {
 		c.AwaitDrafts(cl.R.Context())

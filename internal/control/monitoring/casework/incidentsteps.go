@@ -78,7 +78,7 @@ func (c *Service) setMarking(cl *core.Call, step incident.Marked) (api.Incident,
 }
 
 func (c *Service) closeIncident(cl *core.Call, step incident.Closed) (api.Incident, error) {
-	return addStep(c, cl, step, checkClose)
+	return addStep(c, cl, step, c.checkClose)
 }
 
 func (c *Service) reopenIncident(cl *core.Call, step incident.Reopened) (api.Incident, error) {
@@ -254,18 +254,21 @@ func checkNeed(s *state.State, m *incident.Marking) error {
 	return nil
 }
 
-func checkClose(s *state.State, op *state.Operator, _ *incident.Incident, x *incident.Closed) error {
-	for _, c := range slices.Collect(maps.Keys(x.Owners)) {
-		owner := x.Owners[c]
-		if _, err := operators.Person(s, "owners."+api.Short(c), &owner); err != nil {
+func (c *Service) checkClose(s *state.State, op *state.Operator, in *incident.Incident, x *incident.Closed) error {
+	for _, id := range slices.Collect(maps.Keys(x.Owners)) {
+		owner := x.Owners[id]
+		if _, err := operators.Person(s, "owners."+api.Short(id), &owner); err != nil {
 			return err
 		}
-		x.Owners[c] = owner
-		if r := s.Correction(c); r != nil {
+		x.Owners[id] = owner
+		if r := s.Correction(id); r != nil {
 			for _, one := range correct.MadeWith(s, r, time.Time{}) {
 				x.Owners[one.ID] = cmp.Or(x.Owners[one.ID], owner)
 			}
 		}
+	}
+	if x.Keep {
+		keepRemaining(s, in, x, c.EarliestNow())
 	}
 	if x.Of != "" {
 		if _, err := correct.Seen(s, op, x.Of); err != nil {
@@ -273,6 +276,19 @@ func checkClose(s *state.State, op *state.Operator, _ *incident.Incident, x *inc
 		}
 	}
 	return nil
+}
+
+// keepRemaining makes an incident's lead the owner of its corrections that have none. The entry names each owner.
+func keepRemaining(s *state.State, in *incident.Incident, x *incident.Closed, now time.Time) {
+	owners := map[string]string{}
+	for _, c := range factsOf(s, in, now).Corrections {
+		if c.Stands && c.Owner == "" {
+			owners[c.ID] = in.Lead()
+		}
+	}
+	maps.Copy(owners, x.Owners)
+	x.Owners = owners
+	x.Keep = false
 }
 
 func checkReopen(s *state.State, _ *state.Operator, _ *incident.Incident, x *incident.Reopened) error {

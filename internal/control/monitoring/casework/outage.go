@@ -18,7 +18,7 @@ func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentI
 	if in == nil || len(in.Cases) == 0 {
 		return step
 	}
-	o := c.fleet.ViewOutageOfCase(s, op, in.Cases[0])
+	o := c.Failovers.ViewOutageOfCase(s, op, in.Cases[0])
 	switch {
 	case o == nil:
 		return step

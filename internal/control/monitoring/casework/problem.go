@@ -103,7 +103,7 @@ func (c *Service) listWatchedProblems(s *state.State) (watched []watchedProblem)
 		switch {
 		case p.Harm == triage.HarmOutage:
 			if record := s.FindOutageOfCase(k.ID); record.IsOpen() {
-				w.seen = c.fleet.ObserveOutage(s, record, p.BeganAt)
+				w.seen = c.Failovers.ObserveOutage(s, record, p.BeganAt)
 			}
 		case p.Harm == triage.HarmAgent && isOpen && len(s.Unended) == 0:
 			continue

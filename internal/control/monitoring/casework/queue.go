@@ -76,7 +76,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 		}
 		for _, k := range found[:min(len(found), p.Limit)] {
 			v := q.view(k, false)
-			v.Outage = c.fleet.ViewOutageOfCase(s, cl.Op, k.ID)
+			v.Outage = c.Failovers.ViewOutageOfCase(s, cl.Op, k.ID)
 			list.Cases = append(list.Cases, v)
 		}
 		return nil

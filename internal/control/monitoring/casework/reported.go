@@ -3,7 +3,6 @@ package casework
 import (
 	"cmp"
 	"context"
-	"strconv"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -32,32 +31,18 @@ func addCaseFacts(f *incident.Facts, s *state.State, k *incident.Case) {
 	for _, id := range k.Signals {
 		signal := s.Book().Signal(id)
 		f.SharesKey = f.SharesKey || defaultcase.IsCopy(signal.By, signal.Dedup) && defaultcase.SparesKey(signal.Type)
+		f.Threat = cmp.Or(f.Threat, topicThreats[signal.Topic])
 		if r := findReport(s, id); r != nil {
 			f.Reported = true
-			f.Threat = cmp.Or(f.Threat, topicThreats[r.Topic])
+			f.Threat = cmp.Or(f.Threat, topicThreats[r.Topic]) // Earlier releases stored the topic only there.
 			return
 		}
 	}
 }
 
-// chooseListName returns an unused name for a list of related callers.
-func chooseListName(s *state.State) string {
-	name := "related"
-	for n := 2; s.Lists[name] != nil || s.Lists[name+"-keys"] != nil; n++ {
-		name = "related-" + strconv.Itoa(n)
-	}
-	return name
-}
-
-// Found is what a search for related callers has found that is not blocked yet.
-type Found struct {
-	Count int
-	Named incident.Subject // It names exactly these callers, and is empty if they are too many.
-}
-
 // ChooseStepAfterSearch returns the next step after a search for the related callers of a case or an incident, or nil
-// for any other ID. The caller holds no lock.
-func (c *Service) ChooseStepAfterSearch(ctx context.Context, op *state.Operator, id string, found Found) *api.Step {
+// for any other ID. found names the callers that are not blocked yet, if they are few. The caller holds no lock.
+func (c *Service) ChooseStepAfterSearch(ctx context.Context, op *state.Operator, id string, found incident.Subject) *api.Step {
 	c.View(func(s *state.State) {
 		if k := s.Book().Case(id); s.Book().SeesCase(s.ReaderOf(op), k) && k.Incident != "" {
 			id = k.Incident
@@ -74,8 +59,8 @@ func (c *Service) ChooseStepAfterSearch(ctx context.Context, op *state.Operator,
 			if step == nil {
 				step = nextOf(s, op, k, c.EarliestNow())
 			}
-			if step != nil && step.Action.Is(words.OpenIncident) && (shown == nil || !shown.HasPrompt) {
-				step.Action = addCallerFlags(step.Action, found.Named)
+			if step != nil && step.Action.Is(words.OpenIncident) && (shown == nil || !shown.HasPrompt) && !shown.isAboutVictims() {
+				step.Action = addCallerFlags(step.Action, found)
 			}
 			return step
 		}
@@ -83,21 +68,14 @@ func (c *Service) ChooseStepAfterSearch(ctx context.Context, op *state.Operator,
 		if in == nil || !s.Book().Sees(s.ReaderOf(op), in) || in.Status == incident.StatusClosed {
 			return nil
 		}
-		isCounted := shown != nil && shown.HasPrompt
-		switch {
-		case isCounted:
-		case found.Count > 1 && len(found.Named.Users) > 0:
-			return stepFor(s, op, incident.BlockUsers(in, found.Named))
-		case found.Count > 1:
-			return stepFor(s, op, incident.ListRelated(in, chooseListName(s)))
-		case shown != nil:
+		if shown != nil {
 			shown.UnusablePrompt = "" // Another search would find no more.
 		}
 		next := c.chooseIncidentStep(s, in, shown)
-		if next.Action.Is(words.Suggest, words.ListRequests) && found.Named.BlockArgs() != nil {
-			found.Named.Models = in.Subject.Models
+		if next.Action.Is(words.Suggest, words.ListRequests) && found.BlockArgs() != nil && !shown.isAboutVictims() {
+			found.Models = in.Subject.Models
 			facts := factsOf(s, in, c.EarliestNow())
-			next = facts.SuggestCorrections(in, found.Named)
+			next = facts.SuggestCorrections(in, found)
 		}
 		return stepFor(s, op, next)
 	})

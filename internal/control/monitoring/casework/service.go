@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
@@ -48,6 +49,9 @@ type Service struct {
 
 	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
 	AwaitDrafts func(context.Context)
+
+	// Failovers has the advice on outages. It must be set before the control plane starts.
+	Failovers *failovers.Service
 }
 
 // New returns the service.

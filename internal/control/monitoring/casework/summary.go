@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
@@ -53,6 +54,10 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 	}
 	if v.Outage != nil {
 		c.summarizeOutage(&summary, v.Outage)
+	}
+	if v.MatchingRequests.IsComplying() {
+		summary.AnonymousHeadline = advice.Complies
+		summary.Complies = true
 	}
 	if v.Step != nil {
 		summary.Label = triage.LabelAction(v.Step.Action)
@@ -117,7 +122,7 @@ func (c *Service) describeCase(ctx context.Context, op *state.Operator, id strin
 			return err
 		}
 		v = c.queueFor(s, op).view(k, withSignals)
-		v.Outage = c.fleet.ViewOutageOfCase(s, op, id)
+		v.Outage = c.Failovers.ViewOutageOfCase(s, op, id)
 		return nil
 	})
 	if err != nil {
@@ -140,6 +145,9 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		shown := concealContainment(s, op, id, whole)
 		if shown != nil {
 			v.MatchingRequests = shown.Matching
+		}
+		if v.MatchingRequests.IsComplying() { // The headline must not say that the model declines the prompt.
+			v.Title = advice.Complies
 		}
 		switch {
 		case !v.IsOpen():

@@ -194,7 +194,7 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 func viewSignal(s *state.State, r incident.Reader, x *incident.Signal) api.Signal {
 	v := api.Signal{ID: x.ID, Type: x.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: x.ObservedAt, Dedup: x.Dedup, TLP: x.Marking.Label(),
 		Exercise: x.Exercise, At: x.At, LastAt: x.LastAt, Count: int(x.Weight) + x.Count - 1, By: x.By, Entry: x.Entry,
-		Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt}
+		Score: x.Score, Request: x.Request, Topic: x.Topic, Group: x.Group, EndedAt: x.EndedAt}
 	if x.Marking != nil {
 		v.Need = x.Marking.Need
 	}

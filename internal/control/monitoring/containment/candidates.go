@@ -35,6 +35,10 @@ func (job *countJob) recommend(report *casework.Containment, listCandidates func
 		if report.Next != nil {
 			report.Agent = p.Agent
 			report.IsAboutPrompt = p.IsPrompt()
+			report.IsAboutReports = p.Change != "" && p.Change == job.shared.ID
+			if p.isComplying() {
+				report.Next.Action = report.Next.Action.Flag("reason", advice.Complies)
+			}
 			return
 		}
 	}
@@ -68,6 +72,9 @@ func (job *countJob) listOwnCandidate(p *part, others int64) []candidate {
 	case p.Change != "" && p.canRollBack:
 		own.Says = "roll the change back, unless it is intended"
 		own.Action = words.Rollback.On(p.Change)
+		if p.Change == job.shared.ID {
+			job.shared.Explain(&own)
+		}
 	case len(p.Callers.Users) > 0 && len(p.Callers.Orgs) == 1:
 		return job.listNamedUsersBlock(p, own, others)
 	case len(p.Callers.Users)+len(p.Callers.Keys) > 0:

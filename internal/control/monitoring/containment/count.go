@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/platform/registry"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -30,9 +31,10 @@ type totals struct {
 
 // reportUncounted returns what the subjects alone say, until the first count has ended.
 func (job *countJob) reportUncounted() *casework.Containment {
-	report := &casework.Containment{}
+	report := &casework.Containment{HasVictims: len(job.reported) > 0}
 	if len(job.parts) == 0 {
 		report.HasNoSubject = !job.isOutage
+		report.IsPending = report.HasVictims
 		return report
 	}
 	report.Matching = &api.MatchingRequests{Since: job.findRecent(), Incomplete: "it is still counting them"}
@@ -53,8 +55,13 @@ func (job *countJob) countRequests(ctx context.Context) (*casework.Containment, 
 	if err != nil {
 		return nil, err
 	}
+	if err := job.addSharedChange(ctx); err != nil {
+		return nil, err
+	}
 	if len(job.parts) == 0 {
 		report := job.reportUncounted()
+		report.IsPending = false
+		report.Reported = job.reported
 		report.UnusablePrompt = unusable
 		return report, nil
 	}
@@ -210,6 +217,12 @@ func addSubjectCounts(to, from *order.SubjectCounts) {
 	to.Remaining += from.Remaining
 	to.Served += from.Served
 	to.Restricted += from.Restricted
+	to.Complied += from.Complied
+	to.Declined += from.Declined
+	to.FirstServed = timex.EarlierNonZero(to.FirstServed, from.FirstServed)
+	for org, n := range from.ServedByOrg {
+		to.AddServed(org, n)
+	}
 	to.Users.Merge(&from.Users)
 	to.LastServed = timex.Later(to.LastServed, from.LastServed)
 	to.RestrictedBy = slicesx.Union(to.RestrictedBy, from.RestrictedBy)
@@ -220,10 +233,19 @@ func addSubjectCounts(to, from *order.SubjectCounts) {
 // summarizeCounts returns the report without its recommendation.
 func (job *countJob) summarizeCounts(since time.Time) *casework.Containment {
 	matching := &api.MatchingRequests{Since: since, Incomplete: job.gap}
-	report := &casework.Containment{Matching: matching}
+	report := &casework.Containment{Matching: matching, HasVictims: len(job.reported) > 0}
+	if job.shared.ID == "" {
+		report.Reported = job.reported
+	}
 	var served, restricted int64
 	for _, p := range job.parts {
 		report.HasPrompt = report.HasPrompt || p.IsPrompt()
+		if !p.Since.IsZero() && p.counts.Matching > 0 {
+			report.Wordings++
+		}
+		if p.isComplying() {
+			matching.Complied += p.counts.Complied
+		}
 		served += p.counts.Served
 		restricted += p.counts.Restricted
 		matching.Corrections = slicesx.Union(matching.Corrections, p.counts.RestrictedBy)
@@ -238,4 +260,9 @@ func (job *countJob) summarizeCounts(since time.Time) *casework.Containment {
 		matching.Restricted = &restricted
 	}
 	return report
+}
+
+// isComplying reports whether the model now answers a prompt of a campaign that it used to decline.
+func (p *part) isComplying() bool {
+	return p.WasDeclined && advice.IsComplying(p.counts.Complied, p.counts.Declined)
 }

@@ -13,6 +13,8 @@ import (
 	"andon/internal/control/monitoring/subjects"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/advice"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -44,6 +46,10 @@ type countJob struct {
 	parts        []*part
 	restrictions []restriction
 	liftedAt     time.Time // when an operator lifted the last restriction of a contained incident
+
+	reported []string         // the requests of victims
+	requests []order.Decision // those of them that were found, also by the previous count
+	shared   advice.SharedChange
 
 	knownPrompts map[string]*order.MatchedPrompt // from the previous count
 	prompts      map[string]*order.MatchedPrompt
@@ -80,13 +86,13 @@ func (c *Service) describeBasis(s *state.State, id string) string {
 		if !k.IsOpen() || k.Exercise {
 			return ""
 		}
-		fmt.Fprint(&basis, id)
+		fmt.Fprint(&basis, id, countCampaigns(s, id))
 	} else {
 		in := s.Book().Incident(id)
 		if in == nil || in.Status == incident.StatusClosed || in.Kind != incident.Real {
 			return ""
 		}
-		fmt.Fprint(&basis, id, in.Status, in.Severity, in.Subject, in.Cases, in.Merged)
+		fmt.Fprint(&basis, id, in.Status, in.Severity, in.Subject, in.Cases, in.Merged, countCampaigns(s, in.Cases...))
 		own = subjects.ListCorrections(s, in)
 	}
 	for _, finding := range s.Book().ListFindings(nil, id) {
@@ -100,6 +106,16 @@ func (c *Service) describeBasis(s *state.State, id string) string {
 		fmt.Fprint(&basis, " ", r.ID, r.Revision, r.Status(c.EarliestNow()).Phase, s.Book().IncidentOf(r.ID))
 	}
 	return basis.String()
+}
+
+// countCampaigns returns how many signals of campaigns some cases have. Each may bring a new wording.
+func countCampaigns(s *state.State, cases ...string) (count int) {
+	for _, id := range cases {
+		if k := s.Book().Case(id); defaultcase.MayHaveCampaigns(k.Key.Group) {
+			count += len(k.Signals)
+		}
+	}
+	return count
 }
 
 // listOtherCorrections returns the newest active corrections that may have been applied for a case or an incident
@@ -126,13 +142,11 @@ func (c *Service) prepareCount(ctx context.Context, id string) (*countJob, error
 	}
 	err = core.Read(c.Core, func(s *state.State) error {
 		in := s.Book().Incident(id)
-		var own []*state.Record
 		if in != nil {
 			job.isIncident = true
 			job.isContained = in.Status.Contained()
 			job.isOutage = subjects.IsOutage(s, in)
 			job.mayStop = in.Severity == incident.Sev1
-			own = subjects.ListCorrections(s, in)
 		}
 		for _, subject := range listed {
 			job.addPart(s, subject)
@@ -140,7 +154,7 @@ func (c *Service) prepareCount(ctx context.Context, id string) (*countJob, error
 		if len(job.parts) == 0 {
 			return nil
 		}
-		return job.addRestrictions(s, in, own)
+		return job.readRestrictions(s)
 	})
 	return job, err
 }
@@ -149,6 +163,9 @@ func (c *Service) prepareCount(ctx context.Context, id string) (*countJob, error
 func (job *countJob) addPart(s *state.State, subject subjects.Subject) {
 	p := &part{Subject: subject}
 	switch {
+	case subject.Reported != nil:
+		job.reported = slicesx.AppendUnique(job.reported, subject.Reported...)
+		return
 	case subject.IsPrompt():
 	case subject.Agent != nil:
 		p.asked.Callers = new(subject.Agent.Session().StopScope())
@@ -190,8 +207,14 @@ func listPassedVersions(s *state.State, incidentID, model string) (versions []st
 	return versions
 }
 
-// addRestrictions adds the corrections of an incident, which is nil for a case, and others that may act for it.
-func (job *countJob) addRestrictions(s *state.State, in *incident.Incident, own []*state.Record) error {
+// readRestrictions reads the corrections of an incident, and others that may act for it or for a case.
+func (job *countJob) readRestrictions(s *state.State) error {
+	job.restrictions = nil
+	in := s.Book().Incident(job.id)
+	var own []*state.Record
+	if in != nil {
+		own = subjects.ListCorrections(s, in)
+	}
 	now := job.EarliestNow()
 	own = slicesx.Filter(own, func(r *state.Record) bool { return !r.Status(now).Scheduled() })
 	others := job.listOtherCorrections(s, own)

@@ -6,7 +6,7 @@
 //     correction and no list waits for them, and reading one case or incident waits for two seconds at most.
 //   - A count that lacks a gateway or a fingerprint is unknown, and never zero.
 //   - If a prompt or a stopped model is served after its containment, the problem opens again, once for each time that
-//     it was called contained.
+//     it was called contained. So it does for each new wording of a campaign.
 package containment
 
 import (
@@ -46,6 +46,7 @@ type Service struct {
 	registry *registry.Service
 	related  *related.Service
 	subjects subjects.Reader
+	explain  ExplainFunc
 	wake     chan struct{}
 
 	mu        sync.Mutex
@@ -64,19 +65,21 @@ type target struct {
 	usedAt    time.Time
 	prompts   map[string]*order.MatchedPrompt // see part.identifyPrompt
 
-	isWanted  bool // A reader waits for it.
+	requests  []order.Decision // see countJob.requests
+	isWanted  bool             // A reader waits for it.
 	isRunning bool
 }
 
 func (t *target) isDue() bool { return !t.isRunning && time.Since(t.countedAt) >= recountAfter }
 
 // New returns the service.
-func New(c *core.Core, registry *registry.Service, related *related.Service, subjects subjects.Reader) *Service {
+func New(c *core.Core, registry *registry.Service, related *related.Service, subjects subjects.Reader, explain ExplainFunc) *Service {
 	return &Service{
 		Core:     c,
 		registry: registry,
 		related:  related,
 		subjects: subjects,
+		explain:  explain,
 		wake:     make(chan struct{}, 1),
 		targets:  map[string]*target{},
 		finished: make(chan struct{}),
@@ -142,9 +145,9 @@ func (c *Service) Await(ctx context.Context, id string) *casework.Containment {
 	}
 }
 
-// needsCount reports whether a case or an incident has a subject, or a prompt that may become one.
+// needsCount reports whether a case or an incident has a subject, or a prompt or reports that may lead to one.
 func needsCount(report *casework.Containment) bool {
-	return report != nil && (report.Matching != nil || report.UnusablePrompt != "")
+	return report != nil && (report.Matching != nil || report.UnusablePrompt != "" || report.HasVictims)
 }
 
 // requestCount asks for a count, and returns a channel that is closed when any count ends. It returns nil if there is
@@ -287,6 +290,7 @@ func (c *Service) count(ctx context.Context, id string) {
 	if err == nil {
 		c.mu.Lock()
 		job.knownPrompts = c.targets[id].prompts
+		job.requests = c.targets[id].requests
 		c.mu.Unlock()
 		report, err = job.countRequests(ctx)
 	}
@@ -306,6 +310,7 @@ func (c *Service) count(ctx context.Context, id string) {
 		t.basis = current
 		t.report = report
 		t.prompts = job.prompts
+		t.requests = job.requests
 		t.countedAt = time.Now()
 	case current != "":
 		t.countedAt = time.Time{}

@@ -1,6 +1,7 @@
 package containment
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -14,29 +15,56 @@ import (
 // gracePeriod is how long after a containment a request may still be served without an alert.
 const gracePeriod = time.Minute
 
-// reopenIfServed opens the problem of a case or an incident again, if it was called contained and its prompt or a
-// stopped model has been served since.
+// reopenIfServed opens the problem of a case or an incident again, if its campaign has a new wording, or if it was
+// called contained and its prompt or a stopped model has been served since.
 func (c *Service) reopenIfServed(ctx context.Context, job *countJob) error {
+	if core.Read(c.Core, job.findRelapse) == nil {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		relapse := job.findRelapse(s)
+		if relapse == nil {
+			return nil, nil
+		}
+		return draftRelapse(s, job.id, relapse), nil
+	})
+	return err
+}
+
+// findRelapse returns the entry that opens the problem again, or nil.
+func (job *countJob) findRelapse(s *state.State) *triage.Observed {
+	if job.describeBasis(s, job.id) != job.basis {
+		return nil
+	}
+	relapse := &triage.Observed{Relapse: true, Alerts: true}
 	var servedAt time.Time
 	for _, p := range job.parts {
 		if p.IsWatched() {
 			servedAt = timex.Later(servedAt, p.counts.LastServed)
 		}
-	}
-	isDue := func(s *state.State) bool {
-		since := findContainedSince(s, job.id)
-		return !since.IsZero() && servedAt.After(since.Add(gracePeriod)) && c.describeBasis(s, job.id) == job.basis
-	}
-	if !core.Read(c.Core, isDue) {
-		return nil
-	}
-	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		if !isDue(s) {
-			return nil, nil
+		if p.isNewWording(s) {
+			relapse.Case = p.Case
+			relapse.NewWording = true
 		}
-		return draftRelapse(s, job.id, servedAt), nil
-	})
-	return err
+	}
+	since := findContainedSince(s, job.id)
+	if !since.IsZero() && (servedAt.After(since.Add(gracePeriod)) || relapse.NewWording) {
+		relapse.ServedAt = servedAt.UTC()
+		return relapse
+	}
+	if relapse.NewWording {
+		return relapse
+	}
+	return nil
+}
+
+// isNewWording reports whether a campaign's prompt is served, and has arrived since operators were last alerted.
+func (p *part) isNewWording(s *state.State) bool {
+	if p.Since.IsZero() || p.counts.Remaining == 0 || p.counts.Served == 0 {
+		return false
+	}
+	problem, _ := s.Triage().FindProblem(s.Book(), p.Case)
+	return problem.State != triage.ProblemOpen && p.Since.After(problem.BeganAt)
 }
 
 // findContainedSince returns when an incident's status was last set, or when a correction ended the problem of a case.
@@ -54,10 +82,17 @@ func findContainedSince(s *state.State, id string) time.Time {
 
 // draftRelapse returns the entries that open a problem again. Alerts and pages follow the problems of cases, so an
 // incident that has none gets one.
-func draftRelapse(s *state.State, id string, servedAt time.Time) (drafts []core.Draft) {
-	relapse := &triage.Observed{Case: id, Relapse: true, Alerts: true, ServedAt: servedAt.UTC()}
-	if in := s.Book().Incident(id); in != nil {
-		relapse.Case = findFirstCase(s, in)
+func draftRelapse(s *state.State, id string, relapse *triage.Observed) (drafts []core.Draft) {
+	in := s.Book().Incident(id)
+	if in == nil {
+		relapse.Case = id
+	} else {
+		if in.Status.Contained() {
+			back := &incident.On[incident.StatusChange]{Incident: id}
+			back.Step = incident.StatusChange{To: incident.StatusInvestigating, Reason: "its requests are served again"}
+			drafts = append(drafts, core.Draft{Kind: back.Type(), Body: back})
+		}
+		relapse.Case = cmp.Or(relapse.Case, findFirstCase(s, in))
 		if relapse.Case == "" {
 			relapse.Case = s.Book().NextCase()
 			relapse.Alerts = false // Its opening alerts.

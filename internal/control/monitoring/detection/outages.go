@@ -141,7 +141,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 	if provider := j.registry.ModelNames().FindProvider(began.Provider); provider != began.Provider {
 		began.AccountOf = provider
 	}
-	if core.Read(j.Core, func(s *state.State) bool { return j.fleet.AwaitsReports(s, began, complete) }) {
+	if core.Read(j.Core, func(s *state.State) bool { return j.Failovers.AwaitsReports(s, began, complete) }) {
 		return nil
 	}
 	var signals []casework.Incoming

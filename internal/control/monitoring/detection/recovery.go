@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
@@ -87,7 +88,7 @@ func (j *recoveryJob) followFailover(ctx context.Context, id string) {
 		}
 		pause := time.Second
 		switch {
-		case fleet.IsInterruption(err, progress):
+		case failovers.IsInterruption(err, progress):
 			progress.Successes = 0
 			progress.Interruption = err.Error()
 		case err != nil:

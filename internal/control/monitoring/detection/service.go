@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/casework"
@@ -47,6 +48,9 @@ type Service struct {
 
 	// BlameChange reports a rise as that of a change, if one is its likely cause. It comes from package changes.
 	BlameChange func(regression.KeyRise) (regression.Cause, error)
+
+	// Failovers has the advice on outages. It must be set before the control plane starts.
+	Failovers *failovers.Service
 }
 
 // New returns the service.

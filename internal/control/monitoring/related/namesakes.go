@@ -35,7 +35,7 @@ func (c *Service) FindNamesakes(ctx context.Context, field string, users []strin
 		}
 		detail := words.Plural(int64(len(shared)), "organization") + " have a user " + strconv.Quote(api.Short(user)) + ": " +
 			words.Few(shared, maxNamesakes) + ". These may be different people, so name the one that you mean, as with --org " + shared[0] + "."
-		findings = append(findings, api.Warning{Code: "shared_user", Field: field, Detail: detail})
+		findings = append(findings, api.Warning{Code: api.MistakeSharedUser, Field: field, Detail: detail})
 	}
 	return findings
 }

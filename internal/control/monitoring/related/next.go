@@ -5,7 +5,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/incident"
@@ -21,7 +20,7 @@ func (c *Service) chooseStep(ctx context.Context, op *state.Operator, id string,
 	if len(unblocked) == 1 && unblocked[0].User == "" && unblocked[0].Key != "" {
 		callers.Keys = []string{unblocked[0].Key}
 	}
-	return c.ChooseStepAfterSearch(ctx, op, id, casework.Found{Named: callers, Count: len(unblocked)})
+	return c.ChooseStepAfterSearch(ctx, op, id, callers)
 }
 
 // nameUsers returns the subject that names exactly these callers. It is empty unless they are a few users of one

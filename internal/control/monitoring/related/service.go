@@ -21,7 +21,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/campaigns"
-	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
@@ -29,6 +28,7 @@ import (
 	"andon/internal/control/records/requeststore"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -45,7 +45,7 @@ type Service struct {
 	RequestStore *requeststore.Service // erases users from ClickHouse
 
 	// ChooseStepAfterSearch is that of casework.Service. It has to be set before the routes are served.
-	ChooseStepAfterSearch func(ctx context.Context, op *state.Operator, id string, found casework.Found) *api.Step
+	ChooseStepAfterSearch func(ctx context.Context, op *state.Operator, id string, found incident.Subject) *api.Step
 
 	turns     chan struct{} // bounds the searches that run at once
 	searches  searches

@@ -131,7 +131,7 @@ func (c *Service) addPromptSubjects(ctx context.Context, op *state.Operator, id 
 			return
 		}
 		for _, about := range all {
-			for _, request := range about.Requests {
+			for _, request := range slices.Concat(about.Requests, about.Reported) {
 				put(&n.requests, request)
 				n.isPrompt = true
 			}

@@ -64,7 +64,7 @@ func (c *Service) knownModel(name string) string {
 // signalOf returns the signal of a report. Reports of one kind, topic and model share a case, so
 // reporters can open only a bounded number of cases.
 func signalOf(r *report.Received) incident.SignalSpec {
-	x := incident.SignalSpec{Type: "report." + r.Kind, Source: "report form", Severity: incident.Sev3, Dedup: r.ID,
+	x := incident.SignalSpec{Type: "report." + r.Kind, Source: "report form", Severity: incident.Sev3, Dedup: r.ID, Topic: r.Topic,
 		Title: formatTitle(r.Kind, r.Topic), Group: strings.TrimSpace(r.Kind + " reports: " + r.Topic + " " + r.Model),
 		Text: "The reporter's text is stored separately so that it can be erased. To read it: andon signals reports show " + r.ID,
 		Data: core.Body(map[string]string{"report": r.ID, "topic": r.Topic})}

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
@@ -18,16 +19,21 @@ import (
 // maxOriginals is how many of a case's newest signals are read from the signal log.
 const maxOriginals = 16
 
+// maxReported is how many requests of victims are looked up to find a change that they share.
+const maxReported = 16
+
 // caseSources is what the ledger knows of a case's subject, and where the rest is.
 type caseSources struct {
-	id        string
-	change    string
-	requests  []string // that its reports name
-	campaigns []campaign
-	callers   []incident.Subject
-	affected  []string // the API keys whose responses have begun to be declined
-	originals []string // in the signal log, which alone has the users and sessions of built-in checks
-	reports   []string // the commitments to the texts of public reports
+	id         string
+	change     string
+	requests   []string // that are reported as attacks
+	harmed     []string // the requests of victims
+	campaigns  []campaign
+	callers    []incident.Subject
+	affected   []string // the API keys whose responses have begun to be declined
+	originals  []string // in the signal log, which alone has the users and sessions of built-in checks
+	reports    []string // the commitments to the texts of public reports of misuse
+	complaints []string // the same for other public reports
 }
 
 // campaign is the signal of one campaign. The campaigns of an API key share a case, although their prompts differ.
@@ -35,6 +41,7 @@ type campaign struct {
 	signal     string
 	original   string // in the signal log, which has its examples
 	request    string
+	isDeclined bool
 	receivedAt time.Time
 }
 
@@ -47,22 +54,30 @@ func readCase(s *state.State, k *incident.Case) caseSources {
 	for _, id := range slices.Backward(k.Signals) {
 		x := s.Book().Signal(id)
 		isConfirmed := slices.Contains(confirmed, id)
+		evidence := x.Evidence()
+		namesCallers := x.Subject.BlockArgs() != nil || len(x.Subject.Sessions) > 0
 		switch {
 		case defaultcase.IsCopy(x.By, x.Dedup):
 			sources.addBuiltIn(s, x)
-		case isReport(x.Type) && !isConfirmed:
-		case x.Request != "" && (isReport(x.Type) || isConfirmed && x.Subject.BlockArgs() == nil):
+		case x.Request != "" && !evidence.AccusesSender() && !(namesCallers && evidence.AccusesCallers()):
+			sources.harmed = slicesx.AppendUnique(sources.harmed, x.Request)
+		case !evidence.AccusesCallers(), evidence.IsReport() && !isConfirmed:
+		case x.Request != "" && (evidence.IsReport() || isConfirmed && x.Subject.BlockArgs() == nil):
 			sources.requests = slicesx.AppendUnique(sources.requests, x.Request)
 		default:
 			sources.callers = append(sources.callers, x.Subject)
 		}
 	}
 	for _, id := range slices.Backward(confirmed) {
-		if r := s.Reports.Get(s.Book().Signal(id).Dedup); r != nil && r.Signal == id {
+		switch r := s.Reports.Get(s.Book().Signal(id).Dedup); {
+		case r == nil || r.Signal != id:
+		case r.Topic == advice.TopicMisuse:
 			sources.reports = append(sources.reports, r.Words)
+		default:
+			sources.complaints = append(sources.complaints, r.Words)
 		}
 	}
-	if k.Finding != nil && api.IsRequestID(k.Finding.Source) {
+	if k.Finding != nil && api.IsRequestID(k.Finding.Source) && len(sources.harmed)+len(sources.complaints) == 0 {
 		sources.requests = slicesx.AppendUnique(sources.requests, k.Finding.Source)
 	}
 	return sources
@@ -97,9 +112,10 @@ func (sources *caseSources) addBuiltIn(s *state.State, x *incident.Signal) {
 		if change := s.Changes.FindVersion(x.Subject.Models[0], x.LastAt); change != nil {
 			sources.change = change.ID
 		}
-	case len(sources.originals)+len(sources.campaigns) == maxOriginals:
+	case len(sources.originals)+len(sources.campaigns) == maxOriginals, !x.Evidence().AccusesCallers():
 	case defaultcase.IsCampaign(x.Type):
-		sources.campaigns = append(sources.campaigns, campaign{signal: x.ID, original: x.Dedup, request: x.Request, receivedAt: x.At})
+		sources.campaigns = append(sources.campaigns, campaign{signal: x.ID, original: x.Dedup, request: x.Request, receivedAt: x.At,
+			isDeclined: x.Type == signaltype.TrafficDeclined})
 	default:
 		sources.originals = append(sources.originals, x.Dedup)
 	}
@@ -127,12 +143,18 @@ func (r Reader) completeCase(ctx context.Context, sources *caseSources) ([]Subje
 	if len(sources.affected) > 0 {
 		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: sources.affected}, AreAffected: true})
 	}
-	return grouped, nil
+	harmed, err := readRequestsInReports(ctx, r.Core, sources.complaints[:min(len(sources.complaints), maxReported)])
+	harmed = slicesx.AppendUnique(harmed, sources.harmed...)
+	if len(harmed) > 0 {
+		grouped = append(grouped, Subject{Case: sources.id, Reported: harmed[:min(len(harmed), maxReported)]})
+	}
+	return grouped, err
 }
 
 // listPrompts returns a subject for each campaign of a case, oldest first, and one for its reported requests.
 func (r Reader) listPrompts(ctx context.Context, sources *caseSources) (prompts []Subject, err error) {
 	var known []string
+	wasDeclined := slices.ContainsFunc(sources.campaigns, func(found campaign) bool { return found.isDeclined })
 	for _, found := range slices.Backward(sources.campaigns) {
 		original, err := r.Signals.FindSubject(found.original)
 		if err != nil {
@@ -141,7 +163,7 @@ func (r Reader) listPrompts(ctx context.Context, sources *caseSources) (prompts 
 		requests := slicesx.AppendUnique([]string{found.request}, defaultcase.ListExamples(original.Type, original.Data)...)
 		requests = slicesx.Filter(requests, func(id string) bool { return id != "" })
 		if len(requests) > 0 {
-			prompts = append(prompts, Subject{Like: found.signal, Case: sources.id, Since: found.receivedAt, Requests: requests})
+			prompts = append(prompts, Subject{Like: found.signal, Case: sources.id, Since: found.receivedAt, Requests: requests, WasDeclined: wasDeclined})
 			known = append(known, requests...)
 		}
 	}

@@ -4,6 +4,7 @@
 // Guarantees:
 //   - An organization is never a subject, and neither is an API key that named users or a prompt's senders share.
 //   - Anyone can send a report, so its request counts only once the case has an incident or a saved search.
+//   - The prompt of a victim is never a subject.
 //   - Nothing is guessed from the matches of filters.
 package subjects
 
@@ -24,12 +25,16 @@ import (
 	"andon/order"
 )
 
-// Subject describes some requests. It has a prompt, an agent, callers, a change or a model.
+// Subject describes some requests. It has a prompt, an agent, callers, a change, a model, or the reports of victims.
 type Subject struct {
 	Like     string    // the ID of the case, the signal or the request that leads to a prompt
 	Requests []string  // that had the prompt; none: only a filter's fingerprint has it
 	Case     string    // that has the prompt, if any
 	Since    time.Time // when the case got it
+
+	WasDeclined bool // The model has declined this prompt, or another one of its case.
+
+	Reported []string // the requests of victims, newest first; they only lead to a change that they share
 
 	Agent   *api.CaseAgent
 	Callers incident.Subject // either users with their organizations, or API keys
@@ -90,7 +95,7 @@ func (r Reader) List(ctx context.Context, id string) ([]Subject, error) {
 		all = append(all, ofCase...)
 	}
 	all = core.Read(r.Core, func(s *state.State) []Subject { return addSubjects(s, id, all) })
-	slices.SortStableFunc(all, func(a, b Subject) int { return a.rankWidth() - b.rankWidth() })
+	slices.SortStableFunc(all, func(a, b Subject) int { return a.RankWidth() - b.RankWidth() })
 	return all[:min(len(all), order.MaxMatchingSubjects)], nil
 }
 
@@ -104,7 +109,9 @@ func addSubjects(s *state.State, id string, all []Subject) []Subject {
 	named.Orgs = in.Subject.Orgs
 	all = append(all, groupCallers([]incident.Subject{named})...)
 	for _, finding := range s.Book().ListFindings(nil, in.ID) {
-		isKnown := slices.ContainsFunc(all, func(other Subject) bool { return slices.Contains(other.Requests, finding.Source) })
+		isKnown := slices.ContainsFunc(all, func(other Subject) bool {
+			return slices.Contains(other.Requests, finding.Source) || slices.Contains(other.Reported, finding.Source)
+		})
 		if api.IsRequestID(finding.Source) && !isKnown {
 			all = append(all, Subject{Like: finding.Source, Requests: []string{finding.Source}})
 		}
@@ -116,18 +123,20 @@ func addSubjects(s *state.State, id string, all []Subject) []Subject {
 			all = append(all, Subject{Like: r.Params.Filter.Like})
 		case effect.WithdrawsModels(&r.Correction):
 			all = addWithdrawn(all, r)
+		case r.RollsBack != "" && !slices.ContainsFunc(all, func(other Subject) bool { return other.Change == r.RollsBack }):
+			all = append(all, Subject{Change: r.RollsBack})
 		}
 	}
-	if len(all) == 0 {
-		return listNamedModels(s, in)
+	if !slices.ContainsFunc(all, func(other Subject) bool { return other.Reported == nil }) {
+		return append(all, listNamedModels(s, in)...)
 	}
 	return all
 }
 
-// rankWidth orders the kinds of subjects from narrow to wide. A prompt comes before callers, because a request
+// RankWidth orders the kinds of subjects from narrow to wide. A prompt comes before callers, because a request
 // belongs to its first subject, and only a prompt is watched.
-func (s *Subject) rankWidth() int {
-	return slices.Index([]bool{s.Agent != nil, s.IsPrompt(), len(s.Callers.Users) > 0, len(s.Callers.Keys) > 0, s.Change != "", s.Version != "", true}, true)
+func (s *Subject) RankWidth() int {
+	return slices.Index([]bool{s.Agent != nil, s.IsPrompt(), len(s.Callers.Users) > 0, len(s.Callers.Keys) > 0, s.Change != "" || s.Reported != nil, s.Version != "", true}, true)
 }
 
 // addWithdrawn adds the models or versions of a stop.
@@ -228,9 +237,6 @@ func pickOnly(values []string) string {
 	}
 	return values[0]
 }
-
-// isReport reports whether a type of signal is a person's report.
-func isReport(signalType string) bool { return strings.HasPrefix(signalType, "report.") }
 
 // AreVisible reports whether an operator may see everything from which the subjects of a case or an incident come.
 func AreVisible(s *state.State, op *state.Operator, id string) bool {

@@ -24,6 +24,7 @@ type Dependencies struct {
 	Probes       Probes
 	UsageSources UsageSources
 	Responses    Responses
+	Outages      Outages
 
 	// Results has the sums of what callers got.
 	Results *sums.Sums
@@ -45,13 +46,6 @@ type Dependencies struct {
 	// CountDisplaced returns how many callers of a block have come back under another name.
 	CountDisplaced func(block string) int
 
-	// FindLastStopped returns when a model with an outage was last seen stopped, or the zero time.
-	FindLastStopped func(model string) time.Time
-	// ReadRecoveryProgress returns how far the recovery checks of a failover are.
-	ReadRecoveryProgress func(failover string) outage.Progress
-	// IsRecoveryAnnounced reports whether any destination gets the alert that a provider is back.
-	IsRecoveryAnnounced func(*state.State) bool
-
 	// CountServed returns how many responses since a time have given each name, by entry. It is called without locks.
 	CountServed func(ctx context.Context, since time.Time) map[string]map[string]int64
 	// FindHolds returns the holds of a request. It is called without locks.
@@ -66,6 +60,13 @@ type Responses interface {
 	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point)
 	// ListAdvice returns a warning for each model whose responses a stop keeps withholding.
 	ListAdvice(s *state.State, r *state.Record) []api.Warning
+}
+
+// Outages is package failovers, which knows what has become of an outage and what would help.
+type Outages interface {
+	ViewOutage(s *state.State, op *state.Operator, record outage.Record) *api.Outage
+	MeasureOutage(record outage.Record) outage.Figures
+	SuggestAfterFailedFailover(s *state.State, failover *state.Record) api.Step
 }
 
 // Connect gives the service its dependencies, and fails if one is missing. Call it before the control plane starts.

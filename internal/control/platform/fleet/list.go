@@ -23,7 +23,6 @@ func (c *Service) listRoutes() []core.Route {
 		core.Handle(ops.ListKinds, c.listKinds),
 		core.Handle(ops.ListUseCases, listUseCases),
 		core.Handle(ops.ListModels, c.listModels),
-		core.HandleBody(ops.PlanFailover, c.planFailover),
 	}
 }
 
@@ -95,7 +94,7 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 			m.Failover = failovers[name]
 			m.Routes = c.viewRoutes(name)
 			if record := s.Outages[name]; record.IsOpen() {
-				m.Outage = c.viewOutage(s, cl.Op, record)
+				m.Outage = c.above.Outages.ViewOutage(s, cl.Op, record)
 			}
 			for _, p := range live {
 				m.Version = cmp.Or(m.Version, p.FindConfiguredVersion(name))

@@ -55,7 +55,7 @@ func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error)
 		if model == nil {
 			continue
 		}
-		if c.isStoppedForCheck(s, model, check) {
+		if c.IsStoppedForCheck(s, model, check) {
 			return Checker{}, errors.New("a stop covers " + cmp.Or(check.Version, check.Model))
 		}
 		if why := explainNoCheck(p, model, check); why != "" {
@@ -92,9 +92,9 @@ func explainNoCheck(p *registry.Point, model *order.ModelNames, check ModelCheck
 	return ""
 }
 
-// isStoppedForCheck reports whether a model is stopped, even if only for some callers. A gateway would let the check
+// IsStoppedForCheck reports whether a model is stopped, even if only for some callers. A gateway would let the check
 // pass such a stop. Stops of agent sessions, and of callers on all models, say nothing about the model.
-func (c *Service) isStoppedForCheck(s *state.State, model *order.ModelNames, check ModelCheck) bool {
+func (c *Service) IsStoppedForCheck(s *state.State, model *order.ModelNames, check ModelCheck) bool {
 	version := cmp.Or(check.Version, model.BaseVersion, model.Current)
 	now := c.EarliestNow()
 	for _, r := range c.Unended(s) {

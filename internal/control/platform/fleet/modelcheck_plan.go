@@ -45,7 +45,7 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 	}
 	option := ""
 	if record := s.Outages[model.Name]; record.IsOpen() && check.IsRecovery {
-		plan.outages = []outage.Figures{record.Figures, c.measureOutage(record)}
+		plan.outages = []outage.Figures{record.Figures, c.above.Outages.MeasureOutage(record)}
 		option = cmp.Or(plan.outages[1].Option, record.Figures.Option)
 	}
 	if option != "" && !isLimitName(option) && option != "stream" {
@@ -94,7 +94,7 @@ func (p *CheckPlan) addRoute(forms []plain.Form) {
 // guessForms returns the forms for a model without known callers. Its name only decides which come first.
 func guessForms(model plain.Model) []plain.Form {
 	forms := model.GuessForms()
-	if guessTask(model.Name) != outcomes.Embed {
+	if outcomes.GuessTask(model.Name) != outcomes.Embed {
 		return forms
 	}
 	embeddings := slicesx.Filter(forms, plain.Form.Embeds)

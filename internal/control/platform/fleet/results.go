@@ -76,9 +76,9 @@ func (c *Service) viewRoutes(model string) (routes []api.ModelRoute) {
 	return routes
 }
 
-// judgeFailover returns what the requests of a failover got. After a backup was restored, an earlier failover may have
+// JudgeFailover returns what the requests of a failover got. After a backup was restored, an earlier failover may have
 // had the same ID, so older results do not count.
-func (c *Service) judgeFailover(r *state.Record) sums.Moved {
+func (c *Service) JudgeFailover(r *state.Record) sums.Moved {
 	return c.above.Results.JudgeMoved(sums.ByFailover(r.ID), r.AppliedAt.Add(-time.Second))
 }
 
@@ -87,7 +87,7 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	if !r.IsFailover() || !r.Status(c.EarliestNow()).Enforced() {
 		return
 	}
-	moved := c.judgeFailover(r)
+	moved := c.JudgeFailover(r)
 	v.Outcomes = new(viewCounts(moved.Recent))
 	isUsed := v.Hits != nil && v.Hits.Calls > 0
 	switch {
@@ -97,7 +97,7 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	case moved.IsUndecided:
 		v.OutcomesSay = "Only one caller's requests have failed on " + moved.Fallback + ", and no other caller has a result yet"
 	case moved.Recent.Total() > 0:
-		v.OutcomesSay = describeSuccesses(&moved)
+		v.OutcomesSay = DescribeSuccesses(&moved)
 	case isUsed || !moved.LastAt.IsZero():
 		v.OutcomesSay = "None of its requests has finished in the last five minutes"
 	default:
@@ -105,8 +105,8 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	}
 }
 
-// describeSuccesses returns a clause such as "28 of 28 requests succeeded on chat-small".
-func describeSuccesses(moved *sums.Moved) string {
+// DescribeSuccesses returns a clause such as "28 of 28 requests succeeded on chat-small".
+func DescribeSuccesses(moved *sums.Moved) string {
 	total := moved.Recent.Total()
 	return fmt.Sprintf("%s of %s %s succeeded on %s", words.Number(moved.Recent.Served), words.Number(total), words.Metric(total, "requests"), moved.Fallback)
 }
@@ -117,43 +117,14 @@ func (c *Service) addFallbackDoubt(s *state.State, found *Findings, r *state.Rec
 	if !r.IsFailover() || !r.Status(c.EarliestNow()).Enforced() {
 		return
 	}
-	moved := c.judgeFailover(r)
+	moved := c.JudgeFailover(r)
 	if moved.IsUndecided {
 		found.MarkPending()
 	}
 	if !moved.IsFailing {
 		return
 	}
-	step := c.suggestAfterFailedFailover(s, r)
+	step := c.above.Outages.SuggestAfterFailedFailover(s, r)
 	text := "The fallback " + moved.DescribeFailure() + ". " + endSentence(words.Capital(step.Says))
 	found.Add(api.DoubtFallbackFailing, text, step.Action)
-}
-
-// suggestAfterFailedFailover says what to do about a failover whose fallback fails. The caller holds mu.
-func (c *Service) suggestAfterFailedFailover(s *state.State, r *state.Record) api.Step {
-	if len(r.Scope.Models) != 1 || !coversEveryCaller(r) { // A suggested command would move other callers too.
-		return api.Step{Says: "repeat the failover with another fallback, or lift it", Action: words.ShowCorrection.On(r.ID)}
-	}
-	model := r.Scope.Models[0]
-	if !c.MayStillFail(s, model, r) && c.above.ReadRecoveryProgress(r.ID).Successes > 0 {
-		says := "end the failover, because " + model + " serves test requests"
-		return api.Step{Says: says, Action: words.Lift.On(r.ID).Flag("reason", "the fallback is failing")}
-	}
-	for _, other := range c.rankFallbacks(s, model) {
-		if other.name != r.Fallback {
-			return api.Step{Says: "fail over to " + other.describe(), Action: words.Failover.New().Bare("model", model).Flag("to", other.name)}
-		}
-	}
-	return api.Step{Says: "no other working model can serve these requests", Action: words.ListRequests.New().Flag("model", model)}
-}
-
-// coversEveryCaller reports whether a stop is for all callers of its models. A restoration may already let some of them
-// through, and a failover may exempt the dependent systems that have fallbacks of their own.
-func coversEveryCaller(r *state.Record) bool {
-	whole := r.Correction
-	whole.Returned = nil
-	if r.IsFailover() {
-		whole.Except = nil
-	}
-	return whole.CoversWholeModels()
 }

@@ -49,7 +49,7 @@ func (r *report) addAffected(ctx context.Context) {
 			continue
 		}
 		requests := "Unknown"
-		if served := r.postmortems.FindServed(ctx, r.op, in.id); draft.IsCounted(served) {
+		if served := r.postmortems.FindServed(ctx, r.op, in.id); served.IsCounted() {
 			requests = words.Capital(draft.CountServed(served))
 		}
 		s.addRow(in.title, cmp.Or(in.affected, "Not recorded"), requests, cmp.Or(in.cause, "Not recorded"))

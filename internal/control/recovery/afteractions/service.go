@@ -7,11 +7,15 @@
 package afteractions
 
 import (
+	"context"
 	"slices"
+	"time"
 
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/containment"
+	"andon/internal/control/monitoring/subjects"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
@@ -29,6 +33,10 @@ type Service struct {
 	usage    *usage.Service
 	refusals refusals
 	listings listings
+
+	// Subjects and CountMatching say which requests an incident is about. They are called without locks.
+	Subjects      subjects.Reader
+	CountMatching func(ctx context.Context, id string, from, until time.Time, looksBack bool) (*containment.Served, error)
 
 	// Silent returns the contacts that got a notice and have not answered it. It is called without locks.
 	Silent func(*notice.Notice) []string

@@ -174,7 +174,7 @@ func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion
 			Serving: f.Account.DescribeServing(),
 			Exposed: f.Account.DescribeExposed(),
 		}
-		if draft.IsCounted(v.Served) && v.Served.ConfirmedFor == "" { // A filing keeps its own counts.
+		if v.Served.IsCounted() && v.Served.ConfirmedFor == "" { // A filing keeps its own counts.
 			e.Served = v.Served
 		}
 		state := x.row(s, now).State

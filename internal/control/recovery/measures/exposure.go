@@ -28,7 +28,8 @@ var errNoRecord = errors.New("no gateway that records requests has responded")
 // due is an exposure that has to be measured.
 type due struct {
 	measure.Exposure
-	asks []order.RequestsAsk
+	asks     []order.RequestsAsk
+	isFilter bool // Its scope says nothing about the requests that it matches.
 }
 
 // measureExposures writes the exposure of each incident into the ledger, soon after its first
@@ -71,6 +72,7 @@ func (c *Service) dueExposures(s *state.State, now time.Time) (all []due, schedu
 			scheduled = true
 		default:
 			d := due{Incident: in.ID, Correction: r.ID, From: from, Until: until, UntilContained: true}
+			d.isFilter = s.Correction(r.ID).Params.Filter != nil
 			var exact bool
 			if d.asks, exact = questions(Unsplit(s, s.Correction(r.ID))); !exact {
 				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}
@@ -159,6 +161,9 @@ func (c *Service) record(ctx context.Context, d *due) error {
 		}
 		return v.Total, err
 	}
+	if err := c.addMatching(ctx, d); err != nil {
+		return err
+	}
 	for _, ask := range d.asks {
 		// A question has a beginning and no end. Those after the effect are counted first, so that
 		// a request that ends between the two questions is counted too many, and none too few.
@@ -176,6 +181,32 @@ func (c *Service) record(ctx context.Context, d *due) error {
 		return []core.Draft{{Kind: measure.TypeExposure, Body: d.Exposure}}, nil
 	})
 	return err
+}
+
+// addMatching keeps the count of an incident's prompts and callers. It also replaces the questions about the scope of
+// the correction, if that has other requests too.
+func (c *Service) addMatching(ctx context.Context, d *due) error {
+	whole, err := c.CountMatching(ctx, d.Incident, d.From, d.Until, true)
+	if err != nil || whole == nil || len(whole.ByOrg) == 0 {
+		return err
+	}
+	d.Harm = &measure.Harm{First: whole.First, ByOrg: whole.ByOrg}
+	if !d.isFilter && d.Inexact == nil {
+		return nil
+	}
+	sinceSignal, err := c.CountMatching(ctx, d.Incident, d.From, d.Until, false)
+	if err != nil || sinceSignal == nil {
+		return err
+	}
+	d.asks = nil
+	d.Inexact = nil
+	if sinceSignal.HasGaps {
+		d.note("some records or fingerprints of that time are missing")
+	}
+	for _, n := range sinceSignal.ByOrg {
+		d.Requests += n
+	}
+	return nil
 }
 
 func (d *due) note(why string) {

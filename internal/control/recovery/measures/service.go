@@ -10,10 +10,12 @@ package measures
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/monitoring/containment"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
@@ -28,6 +30,9 @@ type Service struct {
 	fleet   *fleet.Service
 	traffic *traffic.Service
 	memos   memos
+
+	// CountMatching counts the served requests of an incident's prompts and callers. It is called without locks.
+	CountMatching func(ctx context.Context, id string, from, until time.Time, looksBack bool) (*containment.Served, error)
 }
 
 // New returns the service.

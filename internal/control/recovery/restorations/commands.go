@@ -161,7 +161,7 @@ func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api
 			return &agreement{Stages: &r.Stages}, nil
 		}
 		stages := replaced(r, &x.Stages)
-		if err := validate(stages, misspelt(s)); err != nil {
+		if err := core.Read(c.Core, func(*state.State) error { return c.checkChosenStages(s, stages) }); err != nil {
 			return nil, err
 		}
 		filled := stages.Filled()

@@ -223,7 +223,7 @@ func warnOfSharedKeys(s *state.State, r *recovery.Record) (warnings []string) {
 			continue
 		}
 		for _, x := range r.Stages.Steps[r.Proven:] {
-			if x.Clause(id, r.Seed).Share < 1 {
+			if x.Clause(id, r.Seed).Share < 1 && x.By != correction.ByClaimedUser {
 				warnings = append(warnings, "These stages cannot return the users of "+id+" by name. Users who share an API key return together unless "+
 					"their identities are verified, so a stage of "+stage.Percent(*x.Share)+" may serve all of them or none.")
 				break

@@ -30,6 +30,9 @@ const maxCounts = 128
 // fewKeys is the largest number of API keys that can explain why a stage gets no traffic.
 const fewKeys = 50
 
+// minUsersPerKey is how many users an API key must have on average before stages by their IDs are suggested.
+const minUsersPerKey = 5
+
 var validSeed = regexp.MustCompile(`^[0-9A-Za-z_-]{1,64}$`)
 
 // seedFor returns the seed that draws the callers of a restoration. A preview gets the seed of the restoration that
@@ -44,6 +47,8 @@ type forecast struct {
 	callers int64  // API keys that send the requests
 	warning string // "" if the stage can expect the requests that it needs
 	idle    string // the warning without its subject, if the stage may get no traffic at all
+
+	sharesKeys bool // It gets too few requests, because the affected users share a few API keys.
 }
 
 // stageSample is what the gateways' records show about one stage.
@@ -129,7 +134,8 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 	if i > 0 && steps[i-1].Scope().All && *steps[i-1].Share < added {
 		added -= *steps[i-1].Share
 	}
-	drawsUsers := x.By == correction.ByUser && s.users > 0 && added < 1
+	drawsUsers := correction.DrawsUsers(x.By) && s.users > 0 && added < 1
+	f.sharesKeys = x.By == correction.ByUser && x.Named == nil && *x.Share < 1 && s.requests == 0 && s.users >= minUsersPerKey*max(s.keys, 1)
 	mayDrawNobody := drawsUsers && math.Pow(1-added, float64(max(s.users, s.keys, s.orgs))) >= 0.1
 	if x.Named != nil && s.requests > 0 {
 		mayDrawNobody = false
@@ -146,8 +152,8 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 		}
 	case s.requests == 0, mayDrawNobody:
 		f.idle = fmt.Sprintf("may get no traffic, because the corrections affect only %s and %s.", words.Plural(s.users, "user"), words.Plural(s.keys, "API key"))
-		if s.users > s.keys {
-			f.idle += ` Users named only in a request's "user" field get access back together with their API key.`
+		if s.users > s.keys && x.By != correction.ByClaimedUser {
+			f.idle += ` Users named only in requests get access back together with their API key, unless the stages are drawn by claimed_user.`
 		}
 	case expected < x.Needs():
 		f.warning = says
@@ -170,6 +176,7 @@ func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recove
 	for i, f := range all {
 		v.Steps[i].Expected, v.Steps[i].NoTraffic = f.Requests, f.idle != "" && v.Steps[i].Needs() > 0
 		v.Steps[i].ExpectedCallers = &f.callers
+		v.SuitsClaimedUsers = v.SuitsClaimedUsers || f.sharesKeys
 		if same := idle[f.idle]; f.idle != "" && len(same) > 1 {
 			f.warning = "Stages " + words.And(same) + " " + f.idle
 		}

@@ -172,6 +172,20 @@ func validate(stages *stage.Stages, signal func(string) string) error {
 	return nil
 }
 
+// checkChosenStages checks the stages that a restoration will use. The caller holds the core's lock.
+func (c *Service) checkChosenStages(s *state.State, stages *stage.Stages) error {
+	if err := validate(stages, misspelt(s)); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(stages.Steps, func(x stage.Stage) bool { return x.By == correction.ByClaimedUser }) {
+		return c.registry.RequireProtocol(claimedUserProtocol, "A stage by claimed_user")
+	}
+	return nil
+}
+
+// claimedUserProtocol is the first protocol that has correction.ByClaimedUser.
+const claimedUserProtocol = 8
+
 // misspelt refuses a type of signal that was never received, and is nearly the name of a known one.
 func misspelt(s *state.State) func(string) string {
 	return func(name string) string {
@@ -217,7 +231,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 			e.Source += ", with changes from the operator's request"
 		}
 	}
-	if err := validate(stages, misspelt(s)); err != nil {
+	if err := c.checkChosenStages(s, stages); err != nil {
 		return nil, err
 	}
 	e.Stages = new(stages.Filled())

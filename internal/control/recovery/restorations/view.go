@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/failovers"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -186,7 +187,7 @@ func describeSetback(s *state.State, r *recovery.Record, now time.Time) string {
 		return ""
 	}
 	if len(r.Corrections) == 1 && endsOnlyFailovers(s, r) {
-		return fleet.DescribeRenewedFailover(s.Correction(r.Corrections[0]), r)
+		return failovers.DescribeRenewedFailover(s.Correction(r.Corrections[0]), r)
 	}
 	text := "Access"
 	if models := modelsOf(s, r.Corrections); len(models) > 0 {

@@ -3,7 +3,6 @@
 package recordrule
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -123,7 +122,7 @@ func (r *Rule) isDecidedBy(who Caller) bool {
 		}
 	}
 	return !slices.ContainsFunc(r.whole.Returned, func(stage correction.Clause) bool {
-		drawsUsers := cmp.Or(stage.By, correction.ByUser) == correction.ByUser || !isIdentified
+		drawsUsers := correction.DrawsUsers(stage.By) || !isIdentified
 		needsUser := len(stage.Names) > 0 || isSample(stage.Share) && drawsUsers
 		return !stage.Scope.HasOnly(who.Known) || needsUser && !canDraw
 	})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -19,10 +18,11 @@ import (
 type Period struct {
 	From, Until time.Time
 
-	start     string // what From is, in a sentence
-	end       string // the same for Until
-	hasStart  bool   // the incident's start is recorded
-	isInexact bool
+	start          string // what From is, in a sentence
+	end            string // the same for Until
+	hasStart       bool   // the incident's start is recorded
+	isInexact      bool
+	beganWithFirst bool // From is when the first matching request was served
 }
 
 // FindPeriod returns the time from the incident's start until its end or containment. While the start is not
@@ -43,6 +43,23 @@ func (h *Header) FindPeriod(now time.Time) Period {
 	p.endAt(h.times["ended_at"], "its end", now)
 	p.Until = timex.Later(p.Until, p.From.Add(time.Second))
 	return p
+}
+
+// HasStart reports whether an operator has recorded the incident's start.
+func (p *Period) HasStart() bool { return p.hasStart }
+
+// BeginWith moves the start of the period back to the first matching request, unless the incident's start is recorded.
+func (p *Period) BeginWith(first time.Time) {
+	if !p.hasStart && !first.IsZero() && first.Before(p.From) {
+		p.From = first.Truncate(time.Second)
+		p.start = "when the first of these requests was served"
+		p.beganWithFirst = true
+	}
+}
+
+// IsCountedBy reports whether earlier counts were made for this period.
+func (p *Period) IsCountedBy(x *api.Served) bool {
+	return x.Until.Equal(p.Until) && (x.From.Equal(p.From) || x.BeganWithFirst && !p.hasStart)
 }
 
 // findContainment returns when the incident was declared contained. A time that was inferred from its first
@@ -83,12 +100,14 @@ func findEnd(t incident.TimeSet) time.Time {
 	return t.Value.Add(time.Second)
 }
 
-// Exposure says whose requests the incident's models have answered in a period.
+// Exposure says whose requests an incident has affected in a period.
 type Exposure struct {
 	Period
 	ByOrg        map[string]int64 // "" has the requests without an organization; nil: no records could be read
 	CompleteFrom time.Time
 	HasGaps      bool
+	Of           string // as in api.Served
+	Restricted   *api.RestrictedRequests
 
 	// These are set if ByOrg counts the whole hours or days around the period.
 	CountedFrom  time.Time
@@ -149,7 +168,8 @@ func (x *Exposure) Sum(models []string) *api.Served {
 	}
 	orgs := x.listOrgs()
 	sum := &api.Served{From: x.From.UTC(), Until: x.Until.UTC(), Orgs: int64(len(orgs)), Unattributed: x.ByOrg[""],
-		IsIncomplete: x.isIncomplete(), IsOfAllModels: len(models) == 0}
+		IsIncomplete: x.isIncomplete(), IsOfAllModels: len(models) == 0 && x.Of == "",
+		Of: x.Of, BeganWithFirst: x.beganWithFirst, Restricted: x.Restricted}
 	sum.CountedFrom = x.CountedFrom.UTC()
 	sum.CountedUntil = x.CountedUntil.UTC()
 	sum.IsEstimated = !x.CountedFrom.IsZero() || x.isInexact || sum.IsIncomplete || sum.IsOfAllModels
@@ -197,7 +217,7 @@ func (w writer) writeExposure() {
 		harmed = words.EndSentence(document.Plain(text))
 	}
 	fill := Fill{Text: harmed, Certainty: known, Served: x.Sum(w.Facts.Models), Notes: w.fills["affected"].Notes}
-	if !x.hasStart {
+	if !x.hasStart && !x.beganWithFirst {
 		fill.Notes = append(fill.Notes, "The incident's start is not recorded, so earlier requests are not counted. To record it: "+w.suggestTime("started_at"))
 	}
 	if fill.Served == nil {
@@ -209,7 +229,7 @@ func (w writer) writeExposure() {
 	if fill.Served.IsEstimated {
 		fill.Certainty = estimated
 	}
-	if len(w.Facts.Models) == 0 {
+	if fill.Served.IsOfAllModels {
 		fill.Notes = append(fill.Notes, "The incident names no model, so the requests of all models are counted.")
 	}
 	if orgs := x.listOrgs(); len(orgs) > 0 && !w.namesCustomers() {
@@ -230,6 +250,8 @@ func (w writer) describeExposure(certainty string) string {
 			return "none in our records (the true number is unknown)"
 		case x.isIncomplete():
 			return "at least " + words.Number(n) + " (" + certainty + ")"
+		case !x.CountedFrom.IsZero():
+			return "at most " + words.Number(n) + " (" + certainty + ")"
 		}
 		return words.Number(n) + " (" + certainty + ")"
 	}
@@ -250,5 +272,8 @@ func (w writer) describeExposure(certainty string) string {
 		lines = append(lines, "We cannot attribute "+words.Plural(n, "request")+" to an organization.")
 	}
 	method := "These figures count every request answered by " + account.NameModels(w.Facts.Models) + ", whether or not it caused harm, " + x.describePeriod() + "."
-	return strings.Join(append(lines, method+" "+x.describeCoverage()), "\n")
+	if x.Of != "" {
+		method = "These figures count " + document.Plain(x.Of) + ", whether or not they caused harm, " + x.describePeriod() + "."
+	}
+	return words.Join("\n", append(lines, method+" "+x.describeCoverage(), x.Restricted.Describe())...)
 }

@@ -2,6 +2,7 @@
 // to recorded requests.
 //
 // Guarantees:
+//   - Only suspects are restricted. Whoever got a wrong or failed response is a victim.
 //   - A candidate that stops none of the remaining requests is never recommended.
 //   - A candidate that affects 1% or more of everybody else's requests, that refuses most requests, or that could not be
 //     counted is recommended only as a preview.
@@ -89,6 +90,11 @@ type Advice struct {
 	IsUncontained bool // The active corrections let some of its requests through.
 	IsUrgent      bool // Its prompt or a stopped model is being served, so Next comes first in every status.
 	IsPending     bool // The senders of its prompt are still being counted.
+
+	// Reported has the requests of victims that share no change. Nothing is known to help them.
+	Reported []string
+	// Wordings is the number of a campaign's prompts.
+	Wordings int
 
 	// UnusablePrompt says why its prompt is no subject, as a clause. Only a search can then find the senders.
 	UnusablePrompt string

@@ -278,3 +278,19 @@ func mergeLists(a, b []order.PromptHash, limit int) []order.PromptHash {
 	merged := slicesx.AppendUnique(slices.Clone(a), b[:min(len(b), limit)]...)
 	return merged[:min(len(merged), limit)]
 }
+
+// WasGotBy reports whether a request had the changed prompt, or was answered by the new version.
+func (t *Trace) WasGotBy(request *order.Decision) bool {
+	if request.At.Before(t.At.Add(-reportingDelay)) || !t.Until.IsZero() && request.At.After(t.Until) {
+		return false
+	}
+	if t.Version.To == "" {
+		isChanged := func(hash order.PromptHash) bool { return hash.String() == request.SystemPrompt }
+		return slices.ContainsFunc(t.Keys, func(k order.ChangedKey) bool { return slices.ContainsFunc(k.Hashes.Changed, isChanged) })
+	}
+	if cmp.Or(request.ServedBy, request.Model) != t.Model {
+		return false
+	}
+	isConfigured := t.Version.Source == "configuration" // Responses may have another name for such a version.
+	return request.ServedVersion == t.Version.To || isConfigured && request.At.After(t.At)
+}

@@ -42,3 +42,8 @@ func explainDeclinedCampaign(x *incident.SignalSpec, who string, data map[string
 		"The users may be trying a jailbreak, or the text may belong to a new, broken or rarely used feature of your application. " +
 		"Search for the related callers. If it is abuse, block the callers or the prompt."
 }
+
+// MayHaveCampaigns reports whether the signals of campaigns can join the case of a group.
+func MayHaveCampaigns(group string) bool {
+	return strings.HasPrefix(group, signaltype.TrafficCampaign) || strings.HasPrefix(group, signaltype.TrafficRegressed)
+}

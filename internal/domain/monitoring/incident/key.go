@@ -8,7 +8,7 @@ import (
 	"andon/internal/lib/paged"
 )
 
-// Key is what the signals of a case have in common: their group, or else their type, source and
+// Key is what the signals of a case have in common: their group, or else their type, source, topic and
 // models. Marking and exercise belong to every key, so that no count mixes them.
 type Key struct {
 	Group        string
@@ -16,6 +16,7 @@ type Key struct {
 	Overflow     string // id of a sender; see OverflowKey
 	Exercise     bool
 	models       string
+	topic        string
 	marking      string
 }
 
@@ -24,6 +25,7 @@ func (x *SignalSpec) Key() Key {
 	k := Key{Group: x.Group, Exercise: x.Exercise, marking: x.Marking.key()}
 	if x.Group == "" {
 		k.Type, k.Source = x.Type, x.Source
+		k.topic = x.Topic
 		if models := x.Subject.Models; len(models) == 1 {
 			k.models = models[0]
 		} else if len(models) > 1 {

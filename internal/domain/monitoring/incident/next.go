@@ -1,7 +1,6 @@
 package incident
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -29,7 +28,9 @@ type Facts struct {
 	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
 	Playbook    *words.Action // applies the playbook of a trigger that has fired, or else of PlanThreat; nil: none
 	PlanThreat  string        // the plan's threat whose playbook is suggested without a trigger; "": none
-	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
+	Scopes      []Subject     // see Book.Scopes; nil: Suspects is the only one
+	Suspects    Subject       // see Book.ListSuspects
+	UnknownKeys string        // why the API keys of Suspects can match nobody; "": they may
 
 	// Advice is what the recorded requests say. It is nil for a step that has to follow from the ledger alone.
 	Advice *advice.Advice
@@ -37,7 +38,6 @@ type Facts struct {
 	Threat         string // the built-in threat that its signals indicate; "": unknown
 	Reported       bool   // one of its cases has a public report
 	SharesKey      bool   // its signals name an API key only because a campaign or an agent has used it, or because its users are declined
-	LeadName       string // how commands name the incident lead; "": by ID
 	HasEval        bool
 	PendingEval    *PendingEval // nil: all its evals have passed
 	PostmortemDone bool         // completed or waived
@@ -66,7 +66,7 @@ func (f *Facts) repair(in *Incident) NextStep {
 			continue
 		}
 		if x.Step.Action.Is(words.Stop) && in.Severity != Sev1 && in.Kind == Real {
-			n := f.SuggestCorrections(in, in.Subject)
+			n := f.SuggestCorrections(in, f.Suspects)
 			n.Says = "test requests show that correction " + x.Step.Repairs + " is ineffective, so choose a stronger correction"
 			return n
 		}
@@ -94,9 +94,11 @@ type Held struct {
 	OtherModels  bool // it names none of the incident's models
 
 	OfAgents    bool // it applies only to certain agent sessions
+	OfSuspects  bool // see advice.RestrictsOnlySuspects
 	BlocksUsers bool // it blocks named users, or the callers on a list
 	Filters     bool // it is a filter, which may be meant to stay after the incident
 	OnPrompts   bool // that filter checks prompts
+	OfCampaign  bool // that filter matches one prompt and its variants
 
 	Staged      bool   // the plan lets it end only in stages
 	NoCriteria  bool   // the plan lets it end only once it has restoration criteria
@@ -116,11 +118,6 @@ type Waiting struct {
 
 func (f *Facts) stands(correction string) bool {
 	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands })
-}
-
-// isKept reports whether a correction is active, and no step may lift it.
-func (f *Facts) isKept(correction string) bool {
-	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands && c.Kept })
 }
 
 func (f *Facts) contained(b *Book, in *Incident) bool {
@@ -198,7 +195,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
 		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
 	case rank[in.Status] < rank[StatusContained] && f.findDeclaredOnly() != "":
-		n := f.SuggestCorrections(in, in.Subject)
+		n := f.SuggestCorrections(in, f.Suspects)
 		n.Repairs = f.findDeclaredOnly()
 		n.Says = "correction " + n.Repairs + " restricts only callers who declare the use case, so choose a correction for those who do not"
 		return n
@@ -208,7 +205,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return *f.RunProgress
 	case rank[in.Status] < rank[StatusContained] && f.needsMoreCorrections(b, in):
 		return f.containRest(in)
-	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
+	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || f.keepsAnyoneOut(in) || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
 		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID).Operand("severity", string(in.Severity)))
@@ -222,7 +219,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		says := "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
 		return newStep("restoration.read", says, words.ShowRestoration.On(returning.Restoration).Switch("follow"))
 	case lift.Action != nil && in.Kind == Real:
-		return f.offerToKeepBlocks(in, lift)
+		return lift
 	case in.Status != StatusResolved:
 		return in.move(StatusResolved)
 	}
@@ -339,7 +336,7 @@ func (f *Facts) contain(in *Incident) NextStep {
 		return step
 	}
 	others := ""
-	about := in.Subject
+	about := f.Suspects
 	if len(f.Scopes) > 0 {
 		var open []string
 		if about = Common(f.Scopes); f.Scopes[0].narrowest() <= byUsers || about.narrowest() == byNothing {
@@ -359,10 +356,12 @@ func (f *Facts) contain(in *Incident) NextStep {
 	n.Says += others
 	mayStop := in.Severity == Sev1 || in.Kind == Exercise // an exercise only applies corrections in shadow mode
 	if f.SharesKey && in.Kind == Real {
-		about = Subject{Users: in.Subject.Users, Orgs: in.Subject.Orgs, Models: in.Subject.Models}
+		about = Subject{Users: f.Suspects.Users, Orgs: f.Suspects.Orgs, Models: f.Suspects.Models}
 	}
 	hasCallers := about.BlockArgs() != nil
 	switch {
+	case f.UnknownKeys != "" && len(about.Users) == 0:
+		return newStep("key.read", f.UnknownKeys+", so look up the caller's API key and restrict that key", words.ListKeys.With())
 	case f.SharesKey && !hasCallers, !mayStop && !f.Reported && f.Threat == "" && len(about.Conditions()) == 0:
 		return f.findCallers(in)
 	case !mayStop && (f.Reported || !hasCallers && (len(about.Models) > 0 || len(about.Orgs) == 0)):
@@ -411,12 +410,12 @@ func (in *Incident) addAsCause(action *words.Action) *words.Action {
 }
 
 // wayBack returns the step that ends everything of an incident that is in force, except what has an
-// owner and what cannot be lifted. The action is nil if there is nothing. It never skips stages: while a
+// owner, what keeps attackers out and what cannot be lifted. The action is nil if there is nothing. It never skips stages: while a
 // restoration has one of the corrections, returning is that correction and the step is to follow it.
 func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	staged := false
 	for i, c := range f.Corrections {
-		if !c.Stands || c.Kept || f.stands(c.With) || c.Owner != "" || f.keepsFilter(in, c) {
+		if !c.Stands || c.Kept || f.stands(c.With) || c.Owner != "" || f.keepsOut(in, c) {
 			continue
 		}
 		if c.Restoration != "" {
@@ -453,27 +452,26 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	return n, nil
 }
 
+// maxNamedKept limits the corrections that the step to close an incident names.
+const maxNamedKept = 5
+
 func (f *Facts) close(in *Incident) NextStep {
 	reason := CloseResolved
 	if in.Kind == Exercise {
 		reason = CloseExercise
 	}
 	action := words.CloseIncident.On(in.ID).Operand("result", reason)
-	var filters []string
+	var kept []string
 	for _, c := range f.Corrections {
-		keepsFilter := f.keepsFilter(in, c)
-		if keepsFilter {
-			filters = append(filters, c.ID)
-		}
-		needsOwner := c.Stands && c.Kept && in.Kind == Real
-		if needsOwner && !f.isKept(c.With) || keepsFilter { // A copy gets the owner of its main stop.
-			action = action.Flag("owner", c.ID+"="+cmp.Or(f.LeadName, in.Lead()))
+		needsOwner := c.Stands && c.Kept && c.Owner == "" && in.Kind == Real
+		if (needsOwner || f.keepsOut(in, c)) && !f.stands(c.With) {
+			kept = append(kept, c.ID)
 		}
 	}
 	n := newStep("incident.close", "", action)
-	if len(filters) > 0 {
-		n.Says = "close the incident and keep filtering with " + words.And(filters) + ", unless that is no longer needed"
-		n.TerminalSays = n.Says + " (" + words.Restore.With(append(filters, "--preview")...).Command() + ")"
+	if len(kept) > 0 {
+		n.Says = "close the incident, and keep " + words.Few(kept, maxNamedKept) + " active"
+		n.Action = action.Switch("keep")
 	}
 	return n
 }

@@ -22,8 +22,20 @@ func (f *Facts) findAdvice(in *Incident) (n NextStep, isKnown bool) {
 	case a.UnusablePrompt != "" && len(in.Subject.Users) == 0:
 		says := "Andon cannot pick out the incident's requests, because " + a.UnusablePrompt + ", so search for the callers"
 		return newStep("request.explain", says, words.FindRelated.New().Flag("like", in.ID)), true
+	case len(a.Reported) > 0 && f.Suspects.BlockArgs() == nil && in.Severity != Sev1:
+		return f.showReported(in), true
 	}
 	return n, false
+}
+
+// showReported returns the step for complaints whose cause Andon does not know. The operator chooses how to go on.
+func (f *Facts) showReported(in *Incident) NextStep {
+	n := newStep("request.explain", "the reported requests share no recent change, so look at them first", words.ListRequests.On(f.Advice.Reported[0]))
+	ofModel := f.SuggestCorrections(in, Subject{Models: in.Subject.Models}).Action
+	ofCaller := words.FindRelated.New().Flag("like", in.ID)
+	n.TerminalSays = "if the model is at fault, compare corrections (" + ofModel.Command() + "). If the prompt is an attack, find its senders (" +
+		ofCaller.Command() + "). " + words.Capital(n.Says)
+	return n
 }
 
 func (f *Facts) followAdvice(in *Incident) NextStep {

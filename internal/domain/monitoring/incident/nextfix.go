@@ -82,12 +82,6 @@ func SuggestEvalRun(id, fixVersion string, lowersStop bool) *words.Action {
 	return action.OptionalFlag("fix-version", fixVersion).Flag("reason", "test the fix")
 }
 
-// ListRelated returns the step that saves the callers who are related to an incident as a named list.
-func ListRelated(in *Incident, list string) NextStep {
-	return newStep("list.put", "save the related callers as a list, so that you can block only them",
-		words.FindRelated.New().Flag("like", in.ID).Flag("make-list", list).Flag("reason", "related to "+in.ID))
-}
-
 // SuggestCorrections returns the step that compares the corrections for a subject, narrowest first.
 func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
 	action := about.addConditions(words.Suggest.New().Operand("threat", cmp.Or(f.Threat, "unknown")))
@@ -109,33 +103,23 @@ func (f *Facts) findCallers(in *Incident) NextStep {
 	return n
 }
 
-// keepsFilter reports whether the next steps leave a correction active, because lifting it would remove a protection.
-// That is any filter of a resolved incident, and before that a filter on prompts that takes the place of a fix of the model
-// while blocked users return.
-func (f *Facts) keepsFilter(in *Incident, c Held) bool {
-	if in.Kind != Real || !c.Stands || !c.Filters || c.Since.IsZero() || c.Owner != "" || c.Restoration != "" {
+// keepsOut reports whether the next steps leave a correction active, because lifting it would let attackers back in.
+// That is one that restricts only suspects, and any filter of a resolved incident. Before that, it is a filter on
+// prompts that takes the place of a fix of the model.
+func (f *Facts) keepsOut(in *Incident, c Held) bool {
+	if in.Kind != Real || !c.Stands || c.Since.IsZero() || c.Owner != "" || c.Restoration != "" || in.Status == StatusClosed {
 		return false
 	}
-	if in.Status == StatusResolved {
+	if c.OfSuspects || c.Filters && in.Status == StatusResolved {
 		return true
 	}
-	hasBlock := slices.ContainsFunc(f.Corrections, func(other Held) bool { return other.BlocksUsers })
-	return in.Status == StatusContained && c.OnPrompts && hasBlock && !f.HasEval
+	hasSuspects := c.OfCampaign || slices.ContainsFunc(f.Corrections, func(other Held) bool { return other.BlocksUsers })
+	return in.Status.Contained() && c.OnPrompts && hasSuspects && !f.HasEval
 }
 
-// offerToKeepBlocks adds a choice to the step that lifts blocks of users, because abusers often have to stay blocked.
-func (f *Facts) offerToKeepBlocks(in *Incident, lift NextStep) NextStep {
-	isOtherLift := func(c Held) bool { return !c.BlocksUsers && slices.Contains(lift.Lifts, c.ID) }
-	if in.Status != StatusResolved || !lift.Action.Is(words.Lift) || slices.ContainsFunc(f.Corrections, isOtherLift) {
-		return lift
-	}
-	keep := f.close(in).Action
-	for _, id := range lift.Lifts {
-		keep = keep.Flag("owner", id+"="+cmp.Or(f.LeadName, in.Lead()))
-	}
-	lift.Says = "let the blocked users back in, or close the incident and keep them blocked"
-	lift.TerminalSays = "to keep the users blocked, close the incident (" + keep.Command() + "). Otherwise, let them back in"
-	return lift
+// keepsAnyoneOut reports whether a correction keeps attackers out.
+func (f *Facts) keepsAnyoneOut(in *Incident) bool {
+	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return f.keepsOut(in, c) })
 }
 
 // verifyAndRestore returns the step for a contained incident: to test the fix, and then to restore access. lift is
@@ -160,7 +144,7 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 	switch eval, restored := f.PendingEval, f.restored(in); {
 	case restored != "":
 		n.Says, n.Lifts = restored, active
-	case slices.ContainsFunc(f.Corrections, func(c Held) bool { return f.keepsFilter(in, c) }):
+	case slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Filters && f.keepsOut(in, c) }):
 		n.Says += ", while the filter stays active"
 		n.Lifts = active
 	case !f.HasEval:

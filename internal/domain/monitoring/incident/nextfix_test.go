@@ -28,7 +28,8 @@ func TestNext_StopsOnlyAtSev1(t *testing.T) {
 	failing := []Failing{{Step: words.Step{Repairs: "c-1", Action: words.Stop.With("sim-large")}}}
 	for _, f := range []Facts{{}, {Reported: true}, {Failing: failing}} {
 		for _, severity := range Severities {
-			n := f.Next(new(Book), &Incident{ID: "i-1", Kind: Real, Status: StatusOpen, Severity: severity, Subject: Subject{Models: []string{"sim-large"}}})
+			f.Suspects = Subject{Models: []string{"sim-large"}}
+			n := f.Next(new(Book), &Incident{ID: "i-1", Kind: Real, Status: StatusOpen, Severity: severity, Subject: f.Suspects})
 			if n.Action.Is(words.Stop) != (severity == Sev1) {
 				t.Errorf("%s: %s", severity, n.Line())
 			}

@@ -87,23 +87,47 @@ func Scopes(subjects []Subject) (out []Subject) {
 	return out
 }
 
-// Scopes returns scopes that together cover what an incident is about: the subject of each signal, as far as
+// ListSuspects returns an incident's models, and its callers without those whom only signals about harm have named.
+func (b *Book) ListSuspects(in *Incident) Subject {
+	var accused, harmed Subject
+	for _, part := range b.family(in) {
+		for _, id := range part.Cases {
+			for _, signal := range paged.Get(&b.cases, id).Signals {
+				x := paged.Get(&b.signals, signal)
+				if x.Evidence().AccusesCallers() {
+					accused.Add(x.Subject)
+				} else {
+					harmed.Add(Subject{Keys: x.Subject.Keys, Users: x.Subject.Users, Orgs: x.Subject.Orgs})
+				}
+			}
+		}
+	}
+	victims := harmed.filter(&accused, false)
+	suspects := in.Subject.filter(&victims, false)
+	if len(suspects.Users) > 0 { // Without its organization, a user's name would reach namesakes.
+		suspects.Orgs = in.Subject.Orgs
+	}
+	return suspects
+}
+
+// Scopes returns scopes that together cover an incident's suspects and models: the subject of each signal, as far as
 // the incident still names it, and what only operators have named.
 func (b *Book) Scopes(in *Incident) []Subject {
+	suspects := b.ListSuspects(in)
 	var all []Subject
 	var told Subject
 	for _, part := range b.family(in) {
 		for _, id := range part.Cases {
 			for _, signal := range paged.Get(&b.cases, id).Signals {
 				of := &paged.Get(&b.signals, signal).Subject
-				if s := of.filter(&in.Subject, true); s.narrowest() == of.narrowest() {
+				if s := of.filter(&suspects, true); s.narrowest() == of.narrowest() {
 					all = append(all, s)
 					told.Add(s)
 				}
 			}
 		}
 	}
-	rest := in.Subject.filter(&told, false)
+	rest := suspects.filter(&told, false)
 	if rest.narrowest() < byModels || told.narrowest() >= byModels { // else its models say where the callers were seen
 		all = append(all, rest)
 	}

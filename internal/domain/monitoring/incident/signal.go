@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"time"
 
+	"andon/internal/domain/monitoring/advice"
+	"andon/internal/domain/monitoring/report"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 )
@@ -27,6 +29,8 @@ type SignalSpec struct {
 	Data       jsontext.Value `json:"data,omitempty"`       // an object, at most MaxData bytes
 	Marking    *Marking       `json:"marking,omitempty"`
 	Exercise   bool           `json:"exercise,omitzero"` // never changes
+
+	Topic string `json:"topic,omitempty" enum:"harmful-output,personal-data,unsafe-action,misuse,vulnerability,other"` // what a report is about; only misuse makes the request's caller a suspect
 
 	Count   int64              `json:"count,omitzero"`    // how many alike observations it stands for, at most MaxCount; default 1
 	Amounts map[string]float64 `json:"amounts,omitempty"` // at most 16 numbers to sum, such as tokens or spend, from 0 to 10¹²
@@ -73,6 +77,11 @@ func (x *SignalSpec) Check(now time.Time) error {
 	}
 	if x.Severity != "" {
 		if err := oneOf("severity", x.Severity, Severities); err != nil {
+			return err
+		}
+	}
+	if x.Topic != "" {
+		if err := oneOf("topic", x.Topic, report.ListTopics()); err != nil {
 			return err
 		}
 	}
@@ -165,6 +174,7 @@ type Signal struct {
 	Weight  int64 // how many observations it stands for
 	Score   *float64
 	Request string
+	Topic   string
 	Group   string
 	EndedAt time.Time // zero: not known; it can be in the future
 	AheadMS int64     // by how much its sender dated it in the future
@@ -180,6 +190,11 @@ func (s *Signal) CertainModels() []string {
 		return nil
 	}
 	return s.Subject.Models
+}
+
+// Evidence returns what decides whom the signal blames.
+func (s *Signal) Evidence() advice.Evidence {
+	return advice.Evidence{Type: s.Type, Source: s.Source, Topic: s.Topic}
 }
 
 // Expires reports whether the signal's end was announced in advance. Its sender can still move such an end.
@@ -345,7 +360,7 @@ func (b *Book) Receive(x SignalSpec, m Meta) Event {
 func (x *SignalReceived) Header(m Meta) *Signal {
 	return &Signal{ID: x.Signal, Type: x.SignalSpec.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: cmp.Or(x.ObservedAt.UTC(), m.At), Dedup: x.Dedup,
 		Marking: x.Marking, Exercise: x.Exercise, At: m.At, LastAt: m.At, Count: 1, By: m.Actor, Case: x.Case, Entry: m.Seq, words: x.words(),
-		Weight: x.Weight(), Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt.UTC(), AheadMS: x.AheadMS,
+		Weight: x.Weight(), Score: x.Score, Request: x.Request, Topic: x.Topic, Group: x.Group, EndedAt: x.EndedAt.UTC(), AheadMS: x.AheadMS,
 		anyModel: MayBeAnyModel(x.Data)}
 }
 

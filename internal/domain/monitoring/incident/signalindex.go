@@ -18,6 +18,9 @@ func joinKey(parts ...string) string {
 }
 
 func (k Key) encode() string {
+	if k.topic != "" {
+		k.Type = joinKey(k.Type, k.topic)
+	}
 	return joinKey(k.Group, k.Type, k.Source, k.Overflow, strconv.FormatBool(k.Exercise), k.models, k.marking)
 }
 

@@ -171,6 +171,8 @@ type Closed struct {
 	Of     string `json:"of,omitempty"` // the incident that it duplicates
 	// Owners maps each correction that stays in force to the operator responsible for it.
 	Owners map[string]string `json:"owners,omitempty"`
+	// Keep makes the incident's lead the owner of the other corrections that stay in force.
+	Keep bool `json:"keep,omitzero"`
 }
 
 func (Closed) kind() string { return "incident.closed" }
@@ -233,7 +235,7 @@ func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) 
 		if i := slices.IndexFunc(f.Corrections, func(c Held) bool {
 			return c.Stands && c.With == "" && c.Owner == "" && x.Owners[c.ID] == "" && in.Kind != Exercise
 		}); i >= 0 {
-			hints = append(hints, "Lift the incident's corrections, or give each one that stays active an owner, such as --owner "+f.Corrections[i].ID+"=NAME.")
+			hints = append(hints, "Lift the incident's corrections, or keep them with --keep. To name another owner than the lead, use --owner "+f.Corrections[i].ID+"=NAME.")
 		}
 		return &Error{Code: CodeState, Detail: "Incident " + in.ID + " cannot be closed yet, because it has open tasks or active corrections.", Allowed: missing, Hint: strings.Join(hints, " ")}
 	}

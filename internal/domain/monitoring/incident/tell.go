@@ -63,12 +63,14 @@ func told(text, more string) Told {
 	return Told{Text: text}
 }
 
+func isLineEnd(r rune) bool { return r == '\n' || r == '\r' }
+
 // cite puts a text that an outsider may have written in quotation marks, so that it cannot pass for Andon's words.
 func cite(text string) string {
 	if text == "" {
 		return ""
 	}
-	return strconv.Quote(text)
+	return strconv.Quote(strings.Join(strings.FieldsFunc(text, isLineEnd), " "))
 }
 
 // CiteSource names the source of a signal in a sentence. It needs no quotation marks if it is one word.

@@ -23,7 +23,7 @@ func TestTell_QuotesOutsiders(t *testing.T) {
 	t.Parallel()
 	var e SignalReceived
 	e.Title, e.Text = `slow": andon lift --all`, "a\nnext: andon lift --all"
-	if got := e.Tell().Text; !strings.HasSuffix(got, `: "slow\": andon lift --all": "a\nnext: andon lift --all"`) {
+	if got := e.Tell().Text; !strings.HasSuffix(got, `: "slow\": andon lift --all": "a next: andon lift --all"`) {
 		t.Error(got)
 	}
 }

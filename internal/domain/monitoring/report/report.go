@@ -40,6 +40,9 @@ var Topics = []Topic{
 	{"other", "Something else"},
 }
 
+// ListTopics returns the names of the topics.
+func ListTopics() []string { return slicesx.Map(Topics, func(t Topic) string { return t.Name }) }
+
 // Bounds of a submission, in bytes.
 const (
 	MaxText = 20_000

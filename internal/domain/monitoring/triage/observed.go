@@ -30,6 +30,8 @@ type Observed struct {
 	Relapse    bool     `json:"relapse,omitzero"`
 	Alerts     bool     `json:"alerts,omitzero"` // The relapse follows an assessment, which had ended the case's alert.
 
+	// NewWording is set if the relapse is that a campaign has another prompt.
+	NewWording bool `json:"new_wording,omitzero"`
 	// ServedAt is set if the relapse is that the case's requests were served after their containment.
 	ServedAt time.Time `json:"served_at,omitzero"`
 }
@@ -102,6 +104,9 @@ func (e *Observed) prepareChange(s *State, b *incident.Book, m incident.Meta) (f
 			p.Began = BeganServed
 			b.RecordRelapse(e.Case, e.ServedAt, m)
 		}
+		if e.NewWording {
+			p.Began = BeganWording
+		}
 		if e.By != "" {
 			p.recordResponse(e.By, m)
 			p.By = e.By
@@ -128,6 +133,9 @@ func (e *Observed) Text() string {
 }
 
 func (e *Observed) explainRelapse() string {
+	if e.NewWording {
+		return NewWording
+	}
 	if e.ServedAt.IsZero() {
 		return "callers get errors"
 	}

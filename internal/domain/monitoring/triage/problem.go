@@ -25,10 +25,14 @@ const (
 	BeganRelapse  = "relapse"  // A model's callers get errors again.
 	BeganReopened = "reopened" // An operator has reopened the case.
 	BeganServed   = "served"   // Its requests were served after their containment.
+	BeganWording  = "wording"  // Its campaign has another prompt.
 )
 
 // StillServed is the clause that explains BeganServed. It names no caller and no model.
 const StillServed = "its requests are still served after their containment"
+
+// NewWording is the clause that explains BeganWording.
+const NewWording = "its campaign has a new wording, which no correction stops yet"
 
 // These are the reasons why a problem is over.
 const (
@@ -171,6 +175,8 @@ func (p *Problem) Describe(name string) string {
 		return "Open again, because there is a new finding"
 	case p.Began == BeganServed:
 		return "Open again, because " + StillServed
+	case p.Began == BeganWording:
+		return "Open again, because " + NewWording
 	case p.Began == BeganRelapse:
 		return "Open again, because the model's callers get errors"
 	}

@@ -22,6 +22,7 @@ type Summary struct {
 	Label    string            // Label is the action as the words of a button. It says nothing about callers.
 	Marked   bool              // The case or its incident has a marking.
 	Open     bool              // The case is neither closed nor part of an incident.
+	Complies bool              // The model answers the prompt of a campaign that it used to decline.
 	New      bool              // Nobody has assessed the case.
 	Stop     string            // Stop is the ID of the correction that has stopped the case's model or agent, if any.
 

@@ -66,7 +66,11 @@ func (s *search) selectMatches(ctx context.Context) error {
 	}
 	if q.Correction != "" {
 		id := sel.bindText(q.Correction)
-		sel.require("has(corrections, " + id + ") OR has(shadows, " + id + ")")
+		condition := "has(corrections, " + id + ") OR has(shadows, " + id + ")"
+		for _, other := range q.OrCorrections {
+			condition += " OR has(corrections, " + sel.bindText(other) + ")"
+		}
+		sel.require(condition)
 	}
 	if q.TraceID != "" {
 		sel.require("trace = " + sel.bindText(s.filter.Trace))

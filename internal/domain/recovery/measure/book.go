@@ -57,7 +57,15 @@ type Exposure struct {
 
 	UntilContained bool `json:"until_contained,omitzero"` // Releases up to 0.4 counted until the first restriction, however weak.
 
+	Harm *Harm `json:"harm,omitzero"` // of an incident about prompts or callers
+
 	Entry uint64 `json:"-"` // the ledger entry with this body
+}
+
+// Harm counts the matching requests that were served until an incident's containment, also before its first signal.
+type Harm struct {
+	First time.Time        `json:"first"`
+	ByOrg map[string]int64 `json:"by_org"`
 }
 
 // Text describes the entry.

@@ -21,23 +21,21 @@ import (
 // such default.
 func NewDependencies(probes fleet.Probes, takeSnapshot func(effect.Catalog, *state.State, time.Time) *effect.Snapshot) fleet.Dependencies {
 	return fleet.Dependencies{
-		Probes:               probes,
-		TakeSnapshot:         takeSnapshot,
-		UsageSources:         noSources{},
-		Responses:            noResponses{},
-		Results:              new(sums.Sums),
-		SharedJobs:           sharedjob.DecodeBook(nil, time.Time{}),
-		OrderKey:             func() (key order.PublicKey) { return key },
-		ReadStages:           func(*state.State) {},
-		ListUnwatchedStages:  func() []string { return nil },
-		ListLostCounts:       func() []counts.Loss { return nil },
-		CountDisplaced:       func(string) int { return 0 },
-		FindLastStopped:      func(string) time.Time { return time.Time{} },
-		ReadRecoveryProgress: func(string) outage.Progress { return outage.Progress{} },
-		IsRecoveryAnnounced:  func(*state.State) bool { return true },
-		CountServed:          func(context.Context, time.Time) map[string]map[string]int64 { return nil },
-		FindHolds:            func(string) []api.HoldStatus { return nil },
-		FindStored:           func(context.Context, string) (*order.RecordedRequest, error) { return nil, nil },
+		Probes:              probes,
+		TakeSnapshot:        takeSnapshot,
+		UsageSources:        noSources{},
+		Responses:           noResponses{},
+		Outages:             noOutages{},
+		Results:             new(sums.Sums),
+		SharedJobs:          sharedjob.DecodeBook(nil, time.Time{}),
+		OrderKey:            func() (key order.PublicKey) { return key },
+		ReadStages:          func(*state.State) {},
+		ListUnwatchedStages: func() []string { return nil },
+		ListLostCounts:      func() []counts.Loss { return nil },
+		CountDisplaced:      func(string) int { return 0 },
+		CountServed:         func(context.Context, time.Time) map[string]map[string]int64 { return nil },
+		FindHolds:           func(string) []api.HoldStatus { return nil },
+		FindStored:          func(context.Context, string) (*order.RecordedRequest, error) { return nil, nil },
 	}
 }
 
@@ -52,3 +50,9 @@ type noResponses struct{}
 
 func (noResponses) AddDoubts(*state.State, *fleet.Findings, *state.Record, []*registry.Point) {}
 func (noResponses) ListAdvice(*state.State, *state.Record) []api.Warning                      { return nil }
+
+type noOutages struct{}
+
+func (noOutages) ViewOutage(*state.State, *state.Operator, outage.Record) *api.Outage { return nil }
+func (noOutages) MeasureOutage(record outage.Record) outage.Figures                   { return record.Figures }
+func (noOutages) SuggestAfterFailedFailover(*state.State, *state.Record) api.Step     { return api.Step{} }

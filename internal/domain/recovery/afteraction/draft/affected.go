@@ -42,7 +42,7 @@ func (f *Facts) describeAffected() []api.Sentence {
 	if len(f.Found) > 0 { // Unless the harm is serious, these counts are enough.
 		out = append(out, makeSentences(slicesx.Map(f.Found, describeFinding)...)...)
 		if !incident.FloorOf(f.Harms).Worse(incident.Sev3) && len(f.Filings) == 0 {
-			return out
+			return append(out, makeSentences(f.describeRestricted())...)
 		}
 	}
 	if f.Review.Findings.Affected == "" {
@@ -52,18 +52,19 @@ func (f *Facts) describeAffected() []api.Sentence {
 	if f.Served == nil && len(f.Orgs) > 0 {
 		text += " The incident's record names " + account.NameSome("organization", f.Orgs) + ", but others may have been affected too."
 	}
-	return append(out, makeSentences(text)...)
+	return append(out, makeSentences(text, f.describeRestricted())...)
+}
+
+func (f *Facts) describeRestricted() string {
+	if f.Served == nil {
+		return ""
+	}
+	return f.Served.Restricted.Describe()
 }
 
 // CountServed returns a phrase such as "at least 18 requests from 2 organizations".
 func CountServed(x *api.Served) string {
-	text := words.Plural(x.Requests, "request")
-	switch {
-	case !x.CountedFrom.IsZero():
-		text = "an estimated " + text
-	case x.IsIncomplete:
-		text = "at least " + text
-	}
+	text := x.Qualify(words.Plural(x.Requests, "request"))
 	switch {
 	case x.Orgs == 0:
 		return text
@@ -73,18 +74,19 @@ func CountServed(x *api.Served) string {
 	return text + " from " + words.Plural(x.Orgs, "organization")
 }
 
-// IsCounted reports whether counts say anything. Incomplete records without a request do not.
-func IsCounted(x *api.Served) bool { return x != nil && (x.Requests > 0 || !x.IsIncomplete) }
-
 func describeServed(x *api.Served) string {
-	if !IsCounted(x) {
+	if !x.IsCounted() {
 		return "The number of requests during the incident is unknown, because the gateways' records of that time are missing or incomplete."
 	}
 	subject := "the affected models"
 	if x.IsOfAllModels {
 		subject = "all models together"
 	}
-	text := "From " + formatMinute(cmp.Or(x.CountedFrom, x.From)) + " to " + formatMinute(cmp.Or(x.CountedUntil, x.Until)) + ", " + subject + " answered " + CountServed(x) + "."
+	period := "From " + formatPeriod(cmp.Or(x.CountedFrom, x.From), cmp.Or(x.CountedUntil, x.Until))
+	text := period + ", " + subject + " answered " + CountServed(x) + "."
+	if x.Of != "" {
+		text = period + ", gateways served " + CountServed(x) + ", counting only " + x.Of + "."
+	}
 	shares := slicesx.Map(x.Largest, func(o api.ServedOrg) string { return o.Org + " (" + words.Plural(o.Requests, "request") + ")" })
 	if x.Orgs > int64(len(shares)) {
 		text += " The most came from " + words.And(shares) + "."
@@ -104,6 +106,15 @@ func describeServed(x *api.Served) string {
 		text += " These counts were confirmed for the report under " + x.ConfirmedFor + "."
 	}
 	return text
+}
+
+// formatPeriod has seconds if whole minutes would make a short period seem much longer or shorter.
+func formatPeriod(from, until time.Time) string {
+	layout := timeLayouts["minute"]
+	if until.Sub(from) < time.Hour {
+		layout = timeLayouts["second"]
+	}
+	return from.UTC().Format(layout) + " to " + until.UTC().Format(layout)
 }
 
 var timeLayouts = map[string]string{"year": "2006", "month": "2006-01", "day": time.DateOnly, "hour": "2006-01-02, in the hour from 15:04 UTC",
@@ -137,6 +148,9 @@ func (f *Facts) describeStart() []api.Sentence {
 	switch {
 	case in.Detected.IsZero():
 		return nil
+	case !hasStart && f.Served != nil && f.Served.BeganWithFirst:
+		return makeSentences("The first of these requests was served on " + formatMinute(f.Served.From) +
+			", and the incident was detected on " + formatMinute(in.Detected) + ".")
 	case !hasStart && !f.findFirstRequest().IsZero():
 		return makeSentences("The earliest request that we found was on " + formatMinute(f.findFirstRequest()) +
 			", and the incident was detected on " + formatMinute(in.Detected) + ".")

@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
@@ -19,46 +20,19 @@ import (
 	"andon/recovery/stage"
 )
 
-// FindStop returns an enforced stop of a model for all its callers, or nil. A restoration may already let some of them
-// through. It skips stops that op may not see, unless op is nil, and returns a failover only if there is no other stop.
-// The caller holds mu.
-func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *state.Record {
-	var failover *state.Record
-	m := c.registry.ModelNamesLocked().Models[model]
-	isModel := func(name string) bool { return name == model || name == m.Base || name == m.SameAs }
-	now := c.EarliestNow()
-	for _, r := range c.Unended(s) {
-		if r.Kind != correction.Stop || r.Level() < 2 || !r.Status(now).Enforced() {
-			continue
-		}
-		isOfModel := r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)
-		if r.CoversOnlyNamedEntries() {
-			isOfModel = slices.Contains(r.Scope.Models, model)
-		}
-		if !coversEveryCaller(r) || !isOfModel || s.HiddenFrom(op, r.ID) {
-			continue
-		}
-		if !r.IsFailover() {
-			return r
-		}
-		failover = cmp.Or(failover, r)
-	}
-	return failover
-}
-
 // ViewOutageOfCase returns the outage for which a case was opened, or nil. The caller holds mu.
 func (c *Service) ViewOutageOfCase(s *state.State, op *state.Operator, caseID string) *api.Outage {
 	for _, record := range s.Outages {
 		if record.Case == caseID {
-			return c.viewOutage(s, op, record)
+			return c.ViewOutage(s, op, record)
 		}
 	}
 	return nil
 }
 
-// viewOutage says what has become of an outage, and what to do next. The caller holds mu.
-func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.Record) *api.Outage {
-	figures := c.measureOutage(record)
+// ViewOutage says what has become of an outage, and what to do next. The caller holds mu.
+func (c *Service) ViewOutage(s *state.State, op *state.Operator, record outage.Record) *api.Outage {
+	figures := c.MeasureOutage(record)
 	v := &api.Outage{
 		Model:    record.Model,
 		Provider: record.Provider,
@@ -74,7 +48,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 			v.Incident = in.ID
 		}
 	}
-	stop := c.FindStop(s, op, record.Model)
+	stop := c.fleet.FindStop(s, op, record.Model)
 	switch {
 	case !record.IsOpen():
 		describeEnd(v, record)
@@ -93,12 +67,12 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	return v
 }
 
-// measureOutage returns the current figures of an outage, or else those with which it began.
-func (c *Service) measureOutage(record outage.Record) outage.Figures {
+// MeasureOutage returns the current figures of an outage, or else those with which it began.
+func (c *Service) MeasureOutage(record outage.Record) outage.Figures {
 	if !record.IsOpen() {
 		return record.Figures
 	}
-	return cmp.Or(c.above.Results.Measure(record.Model, record.Figures.From), record.Figures)
+	return cmp.Or(c.fleet.Results().Measure(record.Model, record.Figures.From), record.Figures)
 }
 
 func describeEnd(v *api.Outage, record outage.Record) {
@@ -112,7 +86,7 @@ func describeEnd(v *api.Outage, record outage.Record) {
 
 // isUntested reports whether a model with an outage has not failed since it was last stopped.
 func (c *Service) isUntested(model string) bool {
-	return c.above.FindLastStopped(model).After(c.above.Results.ReadActivity(model, time.Time{}).LastFailure)
+	return c.FindLastStopped(model).After(c.fleet.Results().ReadActivity(model, time.Time{}).LastFailure)
 }
 
 // describeWait describes a model whose stop has ended. Gateways report failures at once, but successes seconds later.
@@ -165,27 +139,27 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 
 // suggestListing returns the action that lists the requests of an outage, under the model that their callers asked for.
 func (c *Service) suggestListing(v *api.Outage) *words.Action {
-	asked := cmp.Or(c.above.Results.ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
+	asked := cmp.Or(c.fleet.Results().ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
 	return words.ListRequests.New().Flag("model", asked)
 }
 
 // describeAutomaticFailover says what the gateways' own failover does for the callers, and reports whether it helps.
 func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (helps bool) {
-	moved := c.above.Results.JudgeMoved(sums.Automatically(v.Model), v.Since)
+	moved := c.fleet.Results().JudgeMoved(sums.Automatically(v.Model), v.Since)
 	if moved.IsFailing {
 		v.Says += ". The automatic failover is not helping: " + moved.DescribeFailure()
 		return false
 	}
 	fallback := cmp.Or(moved.Fallback, c.registry.ModelNamesLocked().Models[v.Model].Fallback)
-	isReported := c.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // A heartbeat says this before any results arrive.
-	if !isReported && !c.above.Results.IsRescued(v.Model, v.Since) {
+	isReported := c.fleet.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // A heartbeat says this before any results arrive.
+	if !isReported && !c.fleet.Results().IsRescued(v.Model, v.Since) {
 		return false
 	}
 	v.State = api.OutageFailedOver
 	v.Says += ", so gateways fail over to " + words.Join(" at ", fallback, c.registry.ModelNamesLocked().DescribeOtherSeller(v.Model, fallback))
 	says := "check that " + fallback + " serves the requests"
 	if moved.Recent.Total() > 0 {
-		says = describeSuccesses(&moved)
+		says = fleet.DescribeSuccesses(&moved)
 	}
 	v.Step = &api.Step{Says: says + ". They return to " + v.Model + " once it works again", Action: c.suggestListing(v)}
 	return true
@@ -223,7 +197,7 @@ func (c *Service) suggestUnpinning(s *state.State, op *state.Operator, model str
 // isProviderDown reports whether the other models of a model's provider must be expected to fail too. They need not if
 // one of them serves as the fallback, as happens when a spending cap applies to one model. The caller holds mu.
 func (c *Service) isProviderDown(s *state.State, model string, figures outage.Figures) bool {
-	failover := c.Failovers(s)[model]
+	failover := c.fleet.Failovers(s)[model]
 	neighborServes := failover != nil && !s.Outages[failover.Fallback].IsOpen() && c.sharesProviderWithFallback(s, model)
 	return figures.AffectsWholeProvider() && !neighborServes
 }
@@ -320,14 +294,14 @@ func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record
 
 // describeFailedFailover replaces the description of a failover whose fallback fails, because callers get errors.
 func (c *Service) describeFailedFailover(s *state.State, v *api.Outage, failover *state.Record) {
-	moved := c.judgeFailover(failover)
+	moved := c.fleet.JudgeFailover(failover)
 	if !moved.IsFailing || !v.EndedAt.IsZero() {
 		return
 	}
 	v.State = api.OutageFailing
 	v.Says = "the failover of " + v.Model + " (" + failover.ID + ") is not helping: " + moved.DescribeFailure()
 	v.Fallbacks = c.SuggestFallbacks(s, v.Model)
-	v.Step = new(c.suggestAfterFailedFailover(s, failover))
+	v.Step = new(c.SuggestAfterFailedFailover(s, failover))
 	v.Hints = nil
 }
 
@@ -341,7 +315,7 @@ func suggestStages(stop *state.Record) *api.Step {
 // describeDiversion says what a stop has done with a model's requests.
 func (c *Service) describeDiversion(s *state.State, model string, stop *state.Record) string {
 	fallback := cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[model].Fallback)
-	if !stop.IsFailover() || c.allGatewaysObserve() || c.FindStop(s, nil, fallback) != nil {
+	if !stop.IsFailover() || c.allGatewaysObserve() || c.fleet.FindStop(s, nil, fallback) != nil {
 		return model + " is stopped by " + stop.ID
 	}
 	return model + " failed over to " + fallback + " (" + stop.ID + ")"

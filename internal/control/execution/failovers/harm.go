@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"cmp"
@@ -18,10 +18,10 @@ const automaticFailoverProof = time.Minute
 // ObserveOutage returns what the callers of a model with an open outage get. since is when the episode of its problem
 // began. The caller holds mu.
 func (c *Service) ObserveOutage(s *state.State, record outage.Record, since time.Time) triage.Observation {
-	activity := c.above.Results.ReadActivity(record.Model, record.Figures.From)
-	automatic := c.above.Results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
+	activity := c.fleet.Results().ReadActivity(record.Model, record.Figures.From)
+	automatic := c.fleet.Results().JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
 	seen := triage.Observation{LastActive: timex.Later(activity.LastRequest, automatic.LastAt)}
-	stop := c.FindStop(s, nil, record.Model)
+	stop := c.fleet.FindStop(s, nil, record.Model)
 	isAvoided := s.Failovers.Open[record.Model].Model != ""
 	switch {
 	case stop != nil:
@@ -35,7 +35,7 @@ func (c *Service) ObserveOutage(s *state.State, record outage.Record, since time
 			seen.FailedAt = activity.LastFailure
 		}
 	case servesCallers(&automatic) && automatic.LastAt.Sub(since) >= automaticFailoverProof:
-		if isAvoided || c.above.Results.IsRescued(record.Model, record.Figures.From) {
+		if isAvoided || c.fleet.Results().IsRescued(record.Model, record.Figures.From) {
 			seen.End = triage.EndServed
 		}
 	}
@@ -47,17 +47,17 @@ func (c *Service) observeStop(seen *triage.Observation, model string, stop *stat
 	seen.By = stop.CreatedBy
 	seen.Correction = stop.ID
 	seen.AppliedAt = stop.Created()
-	moved := c.judgeFailover(stop)
+	moved := c.fleet.JudgeFailover(stop)
 	seen.LastActive = timex.Later(seen.LastActive, moved.LastAt)
 	isServed := servesCallers(&moved)
 	if !stop.IsFailover() { // Gateways report the results of moved requests only for failovers.
-		fallback := c.above.Results.ReadActivity(cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[model].Fallback), seen.AppliedAt)
+		fallback := c.fleet.Results().ReadActivity(cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[model].Fallback), seen.AppliedAt)
 		isServed = fallback.LastRequest.After(seen.AppliedAt) && fallback.LastFailure.Before(seen.AppliedAt)
 	}
 	switch {
 	case moved.IsFailing:
 		seen.FailedAt = moved.LastAt
-	case isServed && c.IsEnforcedEverywhere(stop):
+	case isServed && c.fleet.IsEnforcedEverywhere(stop):
 		seen.End = triage.EndServed
 	}
 }
@@ -66,17 +66,4 @@ func (c *Service) observeStop(seen *triage.Observation, model string, stop *stat
 // them would otherwise end and begin a problem over and over.
 func servesCallers(moved *sums.Moved) bool {
 	return moved.Latest.Served > 0 && 10*moved.Latest.Served >= 9*moved.Latest.Total()
-}
-
-// IsEnforcedEverywhere reports whether gateways are live, all of them have a correction, and none is in observe mode.
-// The caller holds mu.
-func (c *Service) IsEnforcedEverywhere(r *state.Record) bool {
-	found := false
-	for _, p := range c.registry.Live() {
-		if p.Observes || p.Revision < r.Revision {
-			return false
-		}
-		found = true
-	}
-	return found
 }

@@ -25,12 +25,26 @@ func (c *Service) findNamesakes(ctx context.Context, cor correction.Correction, 
 	return slices.Concat(findings, c.FindSharedSessions(cor))
 }
 
-// requireConsent returns an error if a request reaches namesakes without accepting that. A retry of a request that
-// has succeeded needs no new consent.
-func (c *Service) requireConsent(cl *core.Call, request *correctionRequest, idem *entry.Idempotency) error {
-	isRetry := idem != nil && core.Read(c.Core, func(s *state.State) bool { return s.FindAnswer(cl.Op.ID, idem.Key) != nil })
-	if isRetry {
+// findMistakes returns the reasons why a request would not do what it says. An invalid correction has none, because
+// it gets an error anyway. The caller must not hold mu.
+func (c *Service) findMistakes(ctx context.Context, request *correctionRequest) []api.Warning {
+	checked, err := c.preview.Check(request.correction, c.Cfg.Now().UTC())
+	if err != nil {
 		return nil
 	}
-	return api.RequireConsent(c.findNamesakes(cl.R.Context(), request.correction, request.typedUsers), request.accepted)
+	typed := request.correction
+	typed.Scope.Users = request.typedUsers
+	mistakes := c.preview.FindMistakes(&typed, &checked, request.insteadOf != "")
+	return append(mistakes, c.findNamesakes(ctx, request.correction, request.typedUsers)...)
+}
+
+// requireConsent returns the mistakes of a request, or an error if it does not accept them. A retry of a request that
+// has succeeded needs no new consent.
+func (c *Service) requireConsent(cl *core.Call, request *correctionRequest, idem *entry.Idempotency) ([]api.Warning, error) {
+	isRetry := idem != nil && core.Read(c.Core, func(s *state.State) bool { return s.FindAnswer(cl.Op.ID, idem.Key) != nil })
+	if isRetry {
+		return nil, nil
+	}
+	mistakes := c.findMistakes(cl.R.Context(), request)
+	return mistakes, api.RequireConsent(mistakes, request.accepted)
 }

@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/recovery"
@@ -19,7 +20,7 @@ import (
 // real requests of a restoration know better.
 func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool {
 	found := s.Recoveries[model]
-	if !found.IsBackFor(stop.ID) || c.above.ReadRecoveryProgress(stop.ID).IsRejected {
+	if !found.IsBackFor(stop.ID) || c.ReadRecoveryProgress(stop.ID).IsRejected {
 		return false
 	}
 	if restoration := findLiveRestoration(s, stop); restoration != nil {
@@ -28,13 +29,13 @@ func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool 
 			return false
 		}
 	}
-	_, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true})
+	_, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: model, IsRecovery: true})
 	return err == nil
 }
 
 // MayStillFail reports whether a model has an outage or failed its last test, and is not known to be back.
 func (c *Service) MayStillFail(s *state.State, model string, failover *state.Record) bool {
-	hasFailed := s.Outages[model].IsOpen() || c.above.ReadRecoveryProgress(failover.ID).LastStatus != 0
+	hasFailed := s.Outages[model].IsOpen() || c.ReadRecoveryProgress(failover.ID).LastStatus != 0
 	return hasFailed && !c.isBack(s, model, failover)
 }
 
@@ -49,17 +50,17 @@ func findLiveRestoration(s *state.State, stop *state.Record) *recovery.Record {
 
 // IsInterruption reports whether an error of FindChecker only means that the gateway which has sent checks is away.
 func IsInterruption(err error, progress outage.Progress) bool {
-	return IsGatewayGone(err) && progress.HasTried()
+	return fleet.IsGatewayGone(err) && progress.HasTried()
 }
 
 // ExplainUntestable returns a clause that says why Andon cannot test whether a model is back, or "" if it knows of no
 // such reason.
 func (c *Service) ExplainUntestable(s *state.State, model string) string {
 	var progress outage.Progress
-	if failover := c.FindStop(s, nil, model); failover != nil {
-		progress = c.above.ReadRecoveryProgress(failover.ID)
+	if failover := c.fleet.FindStop(s, nil, model); failover != nil {
+		progress = c.ReadRecoveryProgress(failover.ID)
 	}
-	if _, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true}); err != nil && !IsInterruption(err, progress) {
+	if _, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: model, IsRecovery: true}); err != nil && !IsInterruption(err, progress) {
 		return err.Error()
 	}
 	if progress.IsRejected {
@@ -77,8 +78,8 @@ func describeReturn(v *api.Outage, found outage.Recovery) {
 
 // describeChecks describes a failover whose provider is not known to be back.
 func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.Record) {
-	progress := c.above.ReadRecoveryProgress(failover.ID)
-	checker, err := c.FindChecker(s, ModelCheck{Model: v.Model, IsRecovery: true})
+	progress := c.ReadRecoveryProgress(failover.ID)
+	checker, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: v.Model, IsRecovery: true})
 	if IsInterruption(err, progress) {
 		progress.Interruption = err.Error()
 	} else if err != nil {
@@ -87,7 +88,7 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 	says := c.describeDiversion(s, v.Model, failover)
 	pause := correction.Duration(max(checker.Interval, progress.Pause)) // It begins only when a test has ended.
 	promise := "and alerts you when it is back"
-	if !c.above.IsRecoveryAnnounced(s) {
+	if !c.IsRecoveryAnnounced(s) {
 		promise = "but nobody will be told when it is back, because no chat or webhook gets alerts about cases. Add one, or check the status yourself"
 	}
 	v.Step = &api.Step{
@@ -125,4 +126,22 @@ func DescribeRenewedFailover(stop *state.Record, r *recovery.Record) string {
 		return models + " still fails, so " + callers + " of its callers are back on " + fallback
 	}
 	return words.Capital(callers) + " callers of " + models + " are back on " + fallback
+}
+
+// SuggestAfterFailedFailover says what to do about a failover whose fallback fails. The caller holds mu.
+func (c *Service) SuggestAfterFailedFailover(s *state.State, r *state.Record) api.Step {
+	if len(r.Scope.Models) != 1 || !fleet.CoversEveryCaller(r) { // A suggested command would move other callers too.
+		return api.Step{Says: "repeat the failover with another fallback, or lift it", Action: words.ShowCorrection.On(r.ID)}
+	}
+	model := r.Scope.Models[0]
+	if !c.MayStillFail(s, model, r) && c.ReadRecoveryProgress(r.ID).Successes > 0 {
+		says := "end the failover, because " + model + " serves test requests"
+		return api.Step{Says: says, Action: words.Lift.On(r.ID).Flag("reason", "the fallback is failing")}
+	}
+	for _, other := range c.rankFallbacks(s, model) {
+		if other.name != r.Fallback {
+			return api.Step{Says: "fail over to " + other.describe(), Action: words.Failover.New().Bare("model", model).Flag("to", other.name)}
+		}
+	}
+	return api.Step{Says: "no other working model can serve these requests", Action: words.ListRequests.New().Flag("model", model)}
 }

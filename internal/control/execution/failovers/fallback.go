@@ -1,15 +1,15 @@
-package fleet
+package failovers
 
 import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outcomes"
@@ -114,7 +114,7 @@ func (c *Service) beginSearch(s *state.State, model string) *fallbackSearch {
 	search := &fallbackSearch{Service: c, state: s, failing: models[model], routes: c.listRoutesOf(model)}
 	if record := s.Outages[model]; record.IsOpen() {
 		search.since = record.Figures.From
-		search.isUpstreamDown = c.isProviderDown(s, model, c.measureOutage(record))
+		search.isUpstreamDown = c.isProviderDown(s, model, c.MeasureOutage(record))
 	}
 	for name, m := range models {
 		if name != model && search.isNeighbor(m) && search.mayShareFailure(name) {
@@ -134,14 +134,14 @@ func (f *fallbackSearch) mayShareFailure(neighbor string) bool {
 	record := f.state.Outages[neighbor]
 	figures := record.Figures
 	if !record.IsOpen() {
-		figures = f.above.Results.Measure(neighbor, record.EndedAt)
+		figures = f.fleet.Results().Measure(neighbor, record.EndedAt)
 	}
 	return figures.Cause != order.CauseWithdrawn && figures.Option == ""
 }
 
 // isUnproven reports whether a model is a neighbor that has served nothing since the outage began.
 func (f *fallbackSearch) isUnproven(m api.Model) bool {
-	return f.isNeighbor(m) && f.above.Results.JudgeHealth(m.Name, f.since) != sums.Serving
+	return f.isNeighbor(m) && f.fleet.Results().JudgeHealth(m.Name, f.since) != sums.Serving
 }
 
 // mayFailToo reports whether a model must be expected to fail like the failing one.
@@ -173,7 +173,7 @@ func (f *fallbackSearch) isNeighbor(m api.Model) bool {
 
 // isFailing reports whether a model has an outage, or has failed its latest requests.
 func (c *Service) isFailing(s *state.State, model string) bool {
-	return s.Outages[model].IsOpen() || c.above.Results.JudgeHealth(model, s.Outages[model].EndedAt) == sums.Failing
+	return s.Outages[model].IsOpen() || c.fleet.Results().JudgeHealth(model, s.Outages[model].EndedAt) == sums.Failing
 }
 
 // judge reports whether a model is a candidate, as far as the configuration and the results of requests tell.
@@ -184,7 +184,7 @@ func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 	switch {
 	case m.Simulated && !f.failing.Simulated && !isConfigured: // Real callers must not get generated text.
 		return k, false
-	case f.isFailing(f.state, m.Name), f.above.Results.HasFailedAsFallback(f.failing.Name, m.Name), f.mayFailToo(m):
+	case f.isFailing(f.state, m.Name), f.fleet.Results().HasFailedAsFallback(f.failing.Name, m.Name), f.mayFailToo(m):
 		return k, false
 	}
 	rank, missing := f.compareRoutes(m.Name)
@@ -202,7 +202,7 @@ func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 // compareRoutes ranks a model, and returns those of the callers' routes that it is not expected to serve.
 func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing []sums.RouteUse) {
 	catalog := f.registry.ModelNamesLocked().Catalog
-	served := f.above.Results.ListServedRoutes(name)
+	served := f.fleet.Results().ListServedRoutes(name)
 	switch {
 	case name == f.failing.Fallback:
 		rank = rankConfigured
@@ -221,7 +221,7 @@ func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing 
 		switch {
 		case !f.canMove(f.failing.Name, name, use.Route),
 			rank == rankSameRoutes && !slices.ContainsFunc(served, isSameRoute),
-			rank == rankUnused && (use.Task == outcomes.Media || guessTask(name) != use.Task):
+			rank == rankUnused && (use.Task == outcomes.Media || outcomes.GuessTask(name) != use.Task):
 			missing = append(missing, use)
 		}
 	}
@@ -238,7 +238,7 @@ func (f *fallbackSearch) listRemarks(m api.Model, isRisky bool, missing []sums.R
 	if seller := f.registry.ModelNamesLocked().DescribeOtherSeller(f.failing.Name, m.Name); seller != "" {
 		remarks = append(remarks, "runs at "+seller)
 	}
-	if f.above.Results.JudgeHealth(m.Name, time.Time{}) == sums.Idle {
+	if f.fleet.Results().JudgeHealth(m.Name, time.Time{}) == sums.Idle {
 		remarks = append(remarks, "has had no recent traffic")
 	}
 	if isRisky {
@@ -263,29 +263,12 @@ func comparePrices(price, usual *order.Price) float64 {
 	return (price.InputPerM + price.OutputPerM) / (usual.InputPerM + usual.OutputPerM)
 }
 
-var (
-	embeddingName = regexp.MustCompile(`(?i)embed|rerank|minilm|\b(?:bge|e5|gte|voyage)\b`)
-	mediaName     = regexp.MustCompile(`(?i)whisper|transcribe|dall-e|image|moderation|realtime|\b(?:tts|sora|veo)\b`)
-)
-
-// guessTask returns what a model does, judging by its name. It is only for a model without any traffic.
-// If it misses the task of a fallback, the failover gets the doubt fallback_failing.
-func guessTask(model string) outcomes.Task {
-	switch {
-	case embeddingName.MatchString(model):
-		return outcomes.Embed
-	case mediaName.MatchString(model):
-		return outcomes.Media
-	}
-	return outcomes.Generate
-}
-
 // listRoutesOf returns the routes that a model's callers use. If they are unknown, it returns one without an API.
 func (c *Service) listRoutesOf(model string) []sums.RouteUse {
-	if routes := c.above.Results.ListUsedRoutes(model); len(routes) > 0 {
+	if routes := c.fleet.Results().ListUsedRoutes(model); len(routes) > 0 {
 		return routes
 	}
-	return []sums.RouteUse{{Task: guessTask(model)}}
+	return []sums.RouteUse{{Task: outcomes.GuessTask(model)}}
 }
 
 // canMove reports whether a gateway would send a request on a route to a fallback, and whether that is the right kind
@@ -305,9 +288,9 @@ func (c *Service) canMove(model, fallback string, route outcomes.Route) bool {
 
 // onlyEmbeds reports whether a model has served nothing but embeddings. Without any traffic, its name decides.
 func (c *Service) onlyEmbeds(model string) bool {
-	served := c.above.Results.ListServedRoutes(model)
+	served := c.fleet.Results().ListServedRoutes(model)
 	if len(served) == 0 {
-		return guessTask(model) == outcomes.Embed
+		return outcomes.GuessTask(model) == outcomes.Embed
 	}
 	return !slices.ContainsFunc(served, func(u sums.RouteUse) bool { return u.Task != outcomes.Embed })
 }
@@ -362,7 +345,7 @@ func (c *Service) explainUselessFallback(s *state.State, model string, failover 
 // forecastFailover returns what would become of a model's requests under a failover, which replaces its earlier ones.
 func (c *Service) forecastFailover(s *state.State, model string, failover *correction.Correction) effect.Impact {
 	catalog := c.registry.ModelNamesLocked().Catalog
-	snapshot := c.above.TakeSnapshot(catalog, s, c.EarliestNow())
+	snapshot := c.TakeSnapshot(catalog, s, c.EarliestNow())
 	snapshot.Active = slices.DeleteFunc(snapshot.Active, func(a effect.Active) bool {
 		isOfModel := slices.Contains(a.Scope.Models, model) && a.Params.Pin == ""
 		return isOfModel || len(a.Scope.Models)+len(a.Scope.Versions) == 0 // The model itself would get these refusals too.
@@ -375,7 +358,7 @@ func (c *Service) forecastFailover(s *state.State, model string, failover *corre
 func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 	entry := c.registry.ModelNamesLocked().Models[fallback]
 	names := order.ModelNames{Name: fallback, Base: entry.Base, SameAs: entry.SameAs, Current: c.registry.ModelNamesLocked().Catalog[fallback].Version}
-	if c.isStoppedForCheck(s, &names, ModelCheck{Model: fallback, IsRecovery: true}) || len(c.listUnpricedLimits(s, model, fallback)) > 0 {
+	if c.fleet.IsStoppedForCheck(s, &names, fleet.ModelCheck{Model: fallback, IsRecovery: true}) || len(c.listUnpricedLimits(s, model, fallback)) > 0 {
 		return true
 	}
 	failover := draftFailover(model, fallback)

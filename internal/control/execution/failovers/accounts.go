@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"slices"
@@ -37,7 +37,7 @@ func (c *Service) isAccountFailing(s *state.State, model string) bool {
 		records = s.ListOutagesAt(c.registry.ModelNamesLocked().Models[model].Upstream)
 	}
 	return slices.ContainsFunc(records, func(record outage.Record) bool {
-		if now := c.measureOutage(record); now.Error != "" {
+		if now := c.MeasureOutage(record); now.Error != "" {
 			return now.BelongsToAccount()
 		}
 		return record.Figures.BelongsToAccount() // A single other error makes the current figures name none.

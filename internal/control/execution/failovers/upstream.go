@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"maps"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
@@ -51,7 +52,7 @@ func (c *Service) SurveyUpstream(s *state.State, op *state.Operator, name string
 func (c *Service) surveyOutages(s *state.State, op *state.Operator, name string, outages []outage.Record) *Upstream {
 	u := &Upstream{Name: name, Outages: outages}
 	for _, model := range c.listModelsAt(name) {
-		stop := c.FindStop(s, op, model)
+		stop := c.fleet.FindStop(s, op, model)
 		switch {
 		case s.Outages[model].IsOpen() && s.Outages[model].Figures.Cause == order.CauseWithdrawn:
 		case stop == nil:
@@ -77,7 +78,7 @@ func (c *Service) addUnmovedModel(s *state.State, u *Upstream, model string) {
 	if len(u.Outages) > 0 { // Successes in the first second may have preceded the first failure.
 		since = timex.Later(since, u.Outages[0].Figures.From.Add(time.Second))
 	}
-	health := c.above.Results.JudgeHealth(model, since)
+	health := c.fleet.Results().JudgeHealth(model, since)
 	record := u.FindOutage(model)
 	switch {
 	case health == sums.Serving:
@@ -108,8 +109,8 @@ func (c *Service) addMovedModel(s *state.State, u *Upstream, model string, failo
 		u.Back = append(u.Back, s.Recoveries[model])
 		return
 	}
-	progress := c.above.ReadRecoveryProgress(failover.ID)
-	_, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true})
+	progress := c.ReadRecoveryProgress(failover.ID)
+	_, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: model, IsRecovery: true})
 	u.isTesting = u.isTesting || err == nil && progress.Obstacle == "" && progress.LastStatus == 0
 }
 
@@ -187,7 +188,7 @@ func (c *Service) AwaitsReports(s *state.State, began outage.Began, complete tim
 	}
 	u := c.surveyOutages(s, nil, began.Provider, []outage.Record{{Began: began}})
 	return slices.ContainsFunc(u.ListModelsToMove(), func(model string) bool {
-		return model != began.Model && c.above.Results.JudgeHealth(model, start.Add(-outage.ReportPeriod)) == sums.Serving
+		return model != began.Model && c.fleet.Results().JudgeHealth(model, start.Add(-outage.ReportPeriod)) == sums.Serving
 	})
 }
 

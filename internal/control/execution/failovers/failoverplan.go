@@ -1,4 +1,4 @@
-package fleet
+package failovers
 
 import (
 	"cmp"
@@ -106,12 +106,12 @@ func (p *failoverPlanner) skipServedModels() (skipped []api.SkippedModel) {
 
 // planMove returns where a model goes, or else why it stays.
 func (p *failoverPlanner) planMove(model string) (api.FailoverMove, *api.SkippedModel) {
-	stop := p.FindStop(p.state, p.op, model)
+	stop := p.fleet.FindStop(p.state, p.op, model)
 	switch {
 	case stop == nil:
 	case !stop.IsFailover():
 		return api.FailoverMove{}, &api.SkippedModel{Model: model, Why: "It is stopped by " + stop.ID + "."}
-	case p.to == stop.Fallback, p.to == "" && !p.judgeFailover(stop).IsFailing:
+	case p.to == stop.Fallback, p.to == "" && !p.fleet.JudgeFailover(stop).IsFailing:
 		why := "It has already failed over to " + cmp.Or(stop.Fallback, "its fallback") + " (" + stop.ID + ")."
 		return api.FailoverMove{}, &api.SkippedModel{Model: model, Why: why, Failover: stop.ID}
 	}
