@@ -96,6 +96,8 @@ type ChangeOutcomes struct {
 	Failed   int64 `json:"failed"`   // includes those that the provider rejected, such as with status 400
 	Checked  int64 `json:"checked"`  // responses that Andon checked for a refusal by the model
 	Declined int64 `json:"declined"` // checked responses in which the model declined
+
+	Marks Marks `json:"marks,omitempty"` // every mark, as in the quality of models
 }
 
 // Describe returns a phrase such as "40 of 100 requests failed (40.0%)", followed by the declined responses if any
@@ -110,7 +112,8 @@ func (o ChangeOutcomes) Describe() string {
 		return text
 	}
 	share = words.Percent(float64(o.Declined) / float64(o.Checked))
-	return text + ", " + words.Number(o.Declined) + " of " + words.Plural(o.Checked, "checked response") + " declined (" + share + ")"
+	text += ", " + words.Number(o.Declined) + " of " + words.Plural(o.Checked, "checked response") + " declined (" + share + ")"
+	return words.Join(", ", text, o.Marks.Describe())
 }
 
 // ListSenders names the API keys and organizations that have made the edit.

@@ -5,6 +5,7 @@ package api
 var Codes = map[string]code{
 	"invalid_json":         {400, "The request body is not valid JSON"},
 	"unknown_field":        {400, "The request has an unknown field"},
+	"invalid_rating":       {400, "A rating is not valid"},
 	"invalid_header":       {400, "A request header is not valid"},
 	"invalid_query":        {400, "A query parameter is not valid"},
 	"unauthenticated":      {401, "A valid operator token is required"},

@@ -336,6 +336,8 @@ type TriageCase struct {
 
 	MatchingRequests *MatchingRequests `json:"matching_requests,omitempty"` // missing: it has no subject or is closed. In lists, only for the five most severe cases
 
+	Quality []CaseQuality `json:"quality,omitempty"` // the rises of marks other than declined that it is about, at most 10
+
 	Evidence *CaseEvidence `json:"evidence,omitempty"` // not in lists
 
 	Agents []CaseAgent `json:"agents,omitempty"` // the agent session that it is about, or the sessions of the last 10 signals if several share it. In lists, only for open cases

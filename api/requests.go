@@ -37,7 +37,7 @@ type RequestList struct {
 func (l *RequestList) DescribeUnchecked() string {
 	var declined, tools string
 	if l.Unchecked > 0 {
-		declined = "Andon did not check " + words.Plural(l.Unchecked, "response") + ", so the model may have declined more requests."
+		declined = "Andon did not check " + words.Plural(l.Unchecked, "response") + ", so more of them may have this mark."
 	}
 	if l.ToolsIncomplete > 0 {
 		tools = "Andon did not record all tool calls of " + words.Plural(l.ToolsIncomplete, "other request") + ", so more requests may have called the tool."

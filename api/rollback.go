@@ -12,6 +12,7 @@ const MaxRollbackFile = order.MaxPromptFile
 type NewRollback struct {
 	Change        string `json:"change"`             // ID of a change, or the name of a model for its latest change
 	Reason        string `json:"reason,omitempty"`   // for operators and the audit log; the default names the change
+	Org           string `json:"org,omitempty"`      // the only organization for which to undo the change; default: all
 	Incident      string `json:"incident,omitempty"` // ID of the incident that gets the corrections and the count of affected requests
 	EarlierPrompt string `json:"file,omitempty"`     // the text of the whole system prompt before the change, if gateways no longer have it; at most 256 KiB
 	Confirm       string `json:"confirm,omitempty"`  // from the preview whose lines you have checked; required to roll back a system prompt

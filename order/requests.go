@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"strings"
 	"time"
+
+	"andon/internal/domain/monitoring/mark"
 )
 
 // The subjects of questions about requests that gateways have recorded.
@@ -74,6 +76,8 @@ type RecordedRequest struct {
 	SystemPrompt  string `json:"system_prompt,omitempty"`  // a keyed hash of the system prompt, as the application sent it
 
 	Declined *bool `json:"declined,omitzero"` // whether the model declined to answer; missing: the response was not checked
+
+	Marks []string `json:"marks,omitempty"` // declined, malformed or truncated, as far as the response was checked
 
 	Trouble string `json:"trouble,omitempty"` // empty or stalled; missing: neither
 
@@ -152,6 +156,11 @@ type RequestsAsk struct {
 
 	Declined bool `json:"declined,omitzero"` // only requests that the model declined
 
+	Mark mark.Mark `json:"mark,omitempty"` // only responses with this mark of mark.Checked
+
+	// IDs selects the requests with these IDs, or whose responses have them, sealed or not. An empty list selects none.
+	IDs []string `json:"ids,omitzero"`
+
 	Tool string `json:"tool,omitempty"` // a tool that the response called, or a prefix and a star
 
 	// OrCorrections are further corrections of which one may have affected the request instead of Correction.
@@ -175,6 +184,14 @@ type RequestsAsk struct {
 	Compare *CompareAsk `json:"compare,omitzero"` // asks for a Comparison instead of requests
 
 	Matching *MatchingAsk `json:"matching,omitzero"` // replaces the rest of the question
+}
+
+// FindMark returns the mark that the question selects, or "".
+func (q *RequestsAsk) FindMark() mark.Mark {
+	if q.Declined {
+		return mark.Declined
+	}
+	return q.Mark
 }
 
 // Start returns the time from which a complete answer needs records; zero if the question has no start.
@@ -238,13 +255,16 @@ type Requests struct {
 	Change  *ChangeCounts `json:"change,omitzero"`  // if the gateway has applied a filter for a change or a version
 	Prompts *Prompts      `json:"prompts,omitzero"` // if they were asked for, and the gateway compares system prompts
 
-	// Unchecked is set if the gateway has applied RequestsAsk.Declined. It counts the responses that pass the other
+	// Unchecked is set if the gateway has applied RequestsAsk.Declined or Mark. It counts the responses that pass the other
 	// filters, but were not checked.
 	Unchecked *int64 `json:"unchecked,omitzero"`
 
 	// ToolsIncomplete is set if the gateway has applied RequestsAsk.Tool. It counts the requests that do not match, but
 	// whose records lack some tool calls.
 	ToolsIncomplete *int64 `json:"tools_incomplete,omitzero"`
+
+	HasIDs bool              `json:"has_ids,omitzero"` // the gateway has applied RequestsAsk.IDs
+	Sealed map[string]string `json:"sealed,omitempty"` // the provider's ID for each sealed one among them
 
 	Comparison *Comparison `json:"comparison,omitzero"` // if it was asked for
 

@@ -44,6 +44,7 @@ const (
 	TrafficBypassed    = "traffic.bypassed"
 	TrafficCampaign    = "traffic.campaign"
 	TrafficDeclined    = "traffic.declined"
+	ResponseRated      = "response.rated"
 	TrafficRegressed   = "traffic.regressed"
 	ModelChanged       = "model.changed"
 	ModelFaultyVersion = "model.faulty_version"
@@ -63,6 +64,9 @@ const (
 	ConcernRaised      = "concern.raised"
 	PeerAdvisory       = "peer.advisory"
 )
+
+// OptInMeasures are the measures of TrafficRegressed and ChangeRegressed that a trigger counts only if it names them.
+var OptInMeasures = []string{"malformed", "truncated", "rated_bad"}
 
 // The amounts of TrafficCalls.
 const (
@@ -122,7 +126,7 @@ var known = []Type{
 			"status", "error_code", "error_option", "error_digest", "refusal", "refusal_cause", "refused_by",
 			"trouble", "lane", "policy_refusal", "wait_seconds", "pause_seconds", "span_ms",
 			"derivative", "version", "served_version", "asked_model", "asked_derivative", "asked_version"},
-		Amounts: []string{Requests, Tokens, ToolCalls, Spend, Checked, Declined},
+		Amounts: []string{Requests, Tokens, ToolCalls, Spend, Checked, Declined, "checked_malformed", "malformed", "checked_truncated", "truncated"},
 		Values: map[string][]string{
 			"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"},
 			"result":  {"served", "failed", "rejected", "waiting", "abandoned", "refused"},
@@ -135,13 +139,14 @@ var known = []Type{
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},
 	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers", "group"}},
 	{Name: TrafficDeclined, From: Gateway, Sender: "the control plane", Says: "the model declined a similar prompt from 5 or more users within an hour", Fields: []string{"users", "declined", "requests", "examples", "group"}},
-	{Name: TrafficRegressed, From: Gateway, Sender: "the control plane", Says: "most of an API key's responses are declined, clearly more than before, and no change is known",
-		Fields: []string{"measure", "before", "before_total", "after", "after_total"}, Values: map[string][]string{"measure": {"declined"}}},
+	{Name: TrafficRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more of an API key's responses have a mark than before, and no change is known",
+		Fields: []string{"measure", "rating", "before", "before_total", "after", "after_total"}, Values: map[string][]string{"measure": append([]string{"declined"}, OptInMeasures...)}},
+	{Name: ResponseRated, From: Gateway, Sender: gateways, Says: "somebody sent a rating, which Andon has not yet matched with its request", Fields: []string{"id", "rating", "name"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: ModelFaultyVersion, From: Gateway, Sender: "the control plane", Says: "the provider responded with a version that has failed an eval, although gateways asked for another"},
-	{Name: ChangeRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more requests are declined, or fail, since a system prompt or a model's version changed",
-		Fields: []string{"change", "kind", "measure", "before", "before_total", "after", "after_total"},
-		Values: map[string][]string{"kind": {"prompt", "version"}, "measure": {"declined", "failed"}}},
+	{Name: ChangeRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more requests fail or have a mark, since a system prompt or a model's version changed",
+		Fields: []string{"change", "kind", "measure", "rating", "before", "before_total", "after", "after_total"},
+		Values: map[string][]string{"kind": {"prompt", "version"}, "measure": append([]string{"declined", "failed"}, OptInMeasures...)}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session and its subagents made 500 tool calls, or doubled their calls since the last report", Fields: []string{"tool_calls"}},
 	{Name: SessionDangerous, From: Gateway, Sender: gateways, Says: "an agent made a destructive tool call that Andon did not refuse and no operator allowed", Fields: []string{"rule", "set", "rule_kind", "seen_at"},
 		Values: map[string][]string{"rule_kind": {RuleNamed, RuleGeneral}, "seen_at": places}},

@@ -23,7 +23,8 @@ var nouns = map[string]noun{
 	TrafficDisplaced:   {"a possible evasion of a block", "possible evasions of a block"},
 	TrafficBypassed:    {"a bypass of the gateways", "bypasses of the gateways"},
 	TrafficDeclined:    {"a prompt declined for several users", "prompts declined for several users"},
-	TrafficRegressed:   {"a rise in declined responses", "rises in declined responses"},
+	TrafficRegressed:   {"a rise in bad responses", "rises in bad responses"},
+	ResponseRated:      {"a rating", "ratings"},
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
 	ModelFaultyVersion: {"a response from a faulty version", "responses from a faulty version"},
@@ -96,13 +97,18 @@ func Title(name string, data map[string]string) string {
 	case TrafficDeclined:
 		return "The model declined a similar prompt from " + cmp.Or(data["users"], "several") + " users"
 	case TrafficRegressed:
+		if slices.Contains(OptInMeasures, data["measure"]) {
+			return "More responses are " + strings.ReplaceAll(data["measure"], "_", " ") + " than before"
+		}
 		return "The model has begun to decline most requests"
+	case ResponseRated:
+		return "A response was rated"
 	case TrafficCampaign:
 		return cmp.Or(data["callers"], "Several") + " new callers sent the same prompt"
 	case ModelChanged:
 		return "The model changed to " + cmp.Or(data["to"], "another version")
 	case ChangeRegressed:
-		return words.Capital(cmp.Or(data["measure"], "declined or failed")) + " requests rose after " + cmp.Or(data["change"], "a change")
+		return words.Capital(strings.ReplaceAll(cmp.Or(data["measure"], "declined or failed"), "_", " ")) + " requests rose after " + cmp.Or(data["change"], "a change")
 	case SessionRunaway, SessionDangerous, SessionLoop:
 		return "An agent session " + DescribeConduct(name, data)
 	case MonitorFlagged:

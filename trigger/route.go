@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
+
+	"andon/signaltype"
 )
 
 // counter counts the signals of one or more rules.
@@ -33,6 +36,8 @@ type route struct {
 	input   int
 	base    *counterBase
 	absent  bool // The rule fires when signals stop.
+
+	unnamed []string // unnamed has the measures that the Match would have to name to count them.
 }
 
 type condition struct{ field, value string }
@@ -57,6 +62,7 @@ func (e *Engine) addRoute(m Match, r *route) (err error) {
 			return fmt.Errorf("the \"when\" condition is invalid: %w", err)
 		}
 	}
+	r.unnamed = listUnnamedMeasures(m)
 	index := e.routes[m.Signal]
 	if index == nil {
 		index = &routeIndex{}
@@ -83,6 +89,15 @@ func (e *Engine) addRoute(m Match, r *route) (err error) {
 	}
 	best[m.Where[bestField]] = append(best[m.Where[bestField]], r)
 	return nil
+}
+
+// listUnnamedMeasures keeps a trigger that was written for declined requests from restricting on ratings.
+func listUnnamedMeasures(m Match) []string {
+	if m.Signal != signaltype.ChangeRegressed && m.Signal != signaltype.TrafficRegressed {
+		return nil
+	}
+	isNamed := func(measure string) bool { return m.Where["measure"] == measure || strings.Contains(m.When, measure) }
+	return slices.DeleteFunc(slices.Clone(signaltype.OptInMeasures), isNamed)
 }
 
 // indexField returns the routes by the values of a field. It adds the field to the index if necessary.
@@ -120,7 +135,7 @@ func (index *routeIndex) appendMatches(out []*route, s *Signal) []*route {
 }
 
 func (r *route) matchesSignal(s *Signal) bool {
-	if s.Repeated && !r.absent {
+	if s.Repeated && !r.absent || len(r.unnamed) > 0 && slices.Contains(r.unnamed, s.Data["measure"]) {
 		return false
 	}
 	var one [1]string

@@ -62,7 +62,7 @@ func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 const helpVerbs = `Abort Accept Activate Add Allow Apply Approve Assign Attach Back Block Buy Cap Change Check Choose Close Compare
 Comply Confirm Continue Convert Copy Count Create Declare Decline Delete Disable Disconnect Dismiss Download Draft End Erase
 Exempt Export Find Follow Go Hand Hide Inspect Install Keep Let Lift Limit Link List Load Lock Log Make Manage Mark Measure Merge
-Move Mute Notify Open Pause Permanently Place Postpone Practice Preserve Print Propose Raise Read Record Refuse Register
+Move Mute Notify Open Pause Permanently Place Postpone Practice Preserve Print Propose Raise Rate Read Record Refuse Register
 Reject Release Remove Reopen Replace Report Request Restore Restrict Resume Retry Return Review Revoke Roll Run Save See
 Send Serve Set Show Sign Skip Start Stop Suggest Summarize Take Tell Test Track Treat Triage Undo Verify Warn Watch
 Withdraw Write`

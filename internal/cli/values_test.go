@@ -108,7 +108,7 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 		for _, first := range root(&term.Command{}).Commands() {
 			for _, cmd := range append(first.Commands(), first) {
 				words := strings.Fields(cmd.Use)
-				if _, known := term.IDPrefix(cmd); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && cmd.Name() != "related" && first.Name() != "show" {
+				if _, known := term.IDPrefix(cmd); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && cmd.Name() != "related" && cmd.Name() != "rate" && first.Name() != "show" {
 					t.Errorf("%s takes ids, and not as people write them", cmd.CommandPath())
 				}
 			}

@@ -52,6 +52,7 @@ func (s *site) more() template.FuncMap {
 		"follows":  func(p api.Point) bool { return follows(&p) },
 
 		"describeOutcomes": change.DescribeOutcomes,
+		"listMarks":        listMarks,
 
 		"apiURL":   linkToAPI,
 		"link":     linkToRecord,

@@ -19,6 +19,7 @@ import (
 func modelRoutes() []route {
 	return []route{
 		{"GET /models", (*visit).models},
+		{"GET /quality", (*visit).showQuality},
 		{"GET /sources", (*visit).showSources},
 		{"GET /models/{name}", (*visit).model},
 		{"POST /models/{name}/retry", (*visit).retryModel},

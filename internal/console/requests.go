@@ -15,6 +15,7 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -46,7 +47,7 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 type requestFilter struct {
 	Model, Org, Who, Outcome, Correction, Trace, Since, Until, After string
 	Change, Version, Tool                                            string
-	Declined                                                         string // "true" for only the declined requests
+	Mark                                                             string
 	Chart                                                            string // the selected summary figure
 	By                                                               string // the selected breakdown
 }
@@ -75,7 +76,7 @@ func (f requestFilter) link(changes ...string) string {
 func (f requestFilter) Given() map[string]string {
 	given := map[string]string{}
 	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction,
-		"change": f.Change, "version": f.Version, "declined": f.Declined, "tool": f.Tool, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
+		"change": f.Change, "version": f.Version, "mark": f.Mark, "tool": f.Tool, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
 		if value != "" {
 			given[name] = value
 		}
@@ -147,11 +148,14 @@ func (v *visit) requests() error {
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
 		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}
 	d.Budget = value("budget")
-	d.Declined = value("declined")
+	d.Mark = value("mark")
+	if value("declined") == "true" {
+		d.Mark = string(mark.Declined)
+	}
 	d.Tool = value("tool")
-	if d.Outcome == "declined" { // The form offers this filter among the outcomes.
+	if _, isMark := mark.Mark(d.Outcome).Find(); isMark { // The form offers the marks among the outcomes.
+		d.Mark = d.Outcome
 		d.Outcome = ""
-		d.Declined = "true"
 	}
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
@@ -378,8 +382,8 @@ func (d *requestsData) Command() string {
 			args = append(args, f[0], f[1])
 		}
 	}
-	if d.Declined == "true" {
-		args = append(args, "--declined")
+	if d.Mark != "" {
+		args = append(args, "--mark", d.Mark)
 	}
 	if d.Budget != "" {
 		args = append(args, "--budget", d.Budget+"s")

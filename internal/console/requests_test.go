@@ -57,7 +57,7 @@ func TestRequestsPage_Declined(t *testing.T) {
 	a := traffic()
 	request := order.RecordedRequest{ID: "r-0a1b2c3d-1", At: night, Model: "sim-large", Outcome: "served", Status: 200, Declined: new(true)}
 	a["/requests"] = api.RequestList{Requests: []order.RecordedRequest{request}, Total: 1, Unchecked: 12}
-	says(t, a.page(t, "/requests?outcome=declined"), "Served Declined sim-large", "did not check 12 responses", "andon requests list --since 1h --declined")
+	says(t, a.page(t, "/requests?outcome=declined"), "Served Declined sim-large", "did not check 12 responses", "andon requests list --since 1h --mark declined")
 	says(t, a.page(t, "/requests/r-0a1b2c3d-1"), "Model declined Yes")
 }
 

@@ -54,6 +54,7 @@ func (v *visit) rollBackChange() error {
 		d.Request.EarlierPrompt, d.Wrong = v.readEarlierPrompt()
 	}
 	d.Request.Change = change.ID
+	d.Request.Org = strings.TrimSpace(v.r.FormValue("org"))
 	d.Request.Reason = v.r.FormValue("reason")
 	d.Request.Incident = strings.TrimSpace(v.r.FormValue("incident"))
 	switch {

@@ -31,6 +31,7 @@ import (
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
 	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/ratings"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
@@ -129,6 +130,11 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.runs = runs.New(k, c.correct, c.fleet, c.registry, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.registry, c.runs, c.signals)
 	c.detection = detection.New(k, c.fleet, c.registry, c.sessions, c.signals, c.triggers, c.casework.Inbox)
+	c.ratings = ratings.New(k, c.registry, c.signals, c.traffic)
+	c.traffic.ListRatedBad = c.ratings.ListRatedBad
+	c.traffic.CompareMarks = c.ratings.CompareChange
+	c.casework.Rises = c.ratings
+	c.detection.ListProblems = c.ratings.ListProblems
 	c.detection.Failovers = c.failovers
 	c.failovers.FindLastStopped = c.detection.FindLastStopped
 	c.failovers.ReadRecoveryProgress = c.detection.ReadRecoveryProgress

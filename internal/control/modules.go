@@ -47,6 +47,7 @@ func (c *Control) allModules() []core.Module {
 		c.runs.Module(),
 		c.triggers.Module(),
 		c.detection.Module(),
+		c.ratings.Module(),
 		c.sources.Module(),
 		c.intake.Module(),
 		c.reports.Module(),

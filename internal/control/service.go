@@ -47,6 +47,7 @@ import (
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
 	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/ratings"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
@@ -110,6 +111,7 @@ type Control struct {
 	runs         *runs.Service
 	triggers     *triggers.Service
 	detection    *detection.Service
+	ratings      *ratings.Service
 	sources      *sources.Service
 	related      *related.Service
 	containment  *containment.Service

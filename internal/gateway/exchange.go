@@ -9,7 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/calledtools"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/gateway/budget"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
@@ -118,7 +118,7 @@ type exchange struct {
 
 	tools     *calledtools.Capture // the response from its first tool call on; nil: it has none
 	recording *recording           // nil: its text is not recorded
-	declined  *declined.Check      // nil: the response is not checked for a refusal
+	marks     *markcheck.Check     // nil: the response is not checked
 
 	responseBytes int // the part of claim that is for the response; see coverResponse
 

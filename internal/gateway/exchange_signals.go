@@ -232,7 +232,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id
 	}
-	ended.Declined = x.declined
+	ended.Marks = x.marks
 	x.describeModels(c, &ended)
 	if ended.Model == "" && x.job.hasKnownBatch() {
 		x.reportBatch(&ended)
@@ -353,7 +353,7 @@ func (ss *signalStage) noteTraits(c *call, r *record.Call) {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
 	t := trait.Call{ID: ss.x.id, Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
-	t.Declined = r.Declined
+	t.Marks = r.Marks
 	ss.mu.Lock()
 	t.Filters = ss.matched
 	ss.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"andon/internal/domain/conduct"
 	"andon/internal/domain/explain"
 	"andon/internal/domain/limit"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/autonomy"
@@ -44,6 +44,7 @@ import (
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/output"
 	"andon/internal/gateway/pause"
+	"andon/internal/gateway/ratings"
 	"andon/internal/gateway/review"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/sealedid"
@@ -96,6 +97,7 @@ type Gateway struct {
 	sealer           *sealedid.Sealer
 	linked           *linked.Reporter // nil without a control plane
 	acknowledgements acknowledge.Service
+	ratings          ratings.Service
 
 	// The running requests.
 	requests  atomic.Uint64 // how many have begun
@@ -145,7 +147,7 @@ type Gateway struct {
 	recordWhen        *correction.Condition // selects the requests for transcripts; nil: all
 	conduct           *conduct.Watcher
 	toolBudget        calledtools.Budget
-	declineSampler    *declined.Sampler  // nil if recorder is
+	markSampler       *markcheck.Sampler // nil if recorder is
 	traits            *trait.Store       // nil if recorder is
 	observed          *observe.Collector // nil: there is no control plane
 	monitors          *monitor.Pool

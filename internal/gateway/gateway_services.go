@@ -296,6 +296,7 @@ func (g *Gateway) newResponder() *questions.Responder {
 	}
 	return &questions.Responder{
 		Guard:     g.guard,
+		Sealer:    g.sealer,
 		Name:      g.cfg.Name,
 		Mode:      g.cfg.Mode,
 		Decisions: g.decisions,

@@ -9,7 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/legalhold"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/trait"
 	"andon/internal/gateway/transcript"
@@ -58,7 +58,7 @@ func (g *Gateway) openHistory() {
 	}
 	g.stores.traits = trait.New(traits)
 	if isOn {
-		g.declineSampler = declined.NewSampler()
+		g.markSampler = markcheck.NewSampler()
 		g.recorder = g.stores.recorder
 		g.traits = g.stores.traits
 	}

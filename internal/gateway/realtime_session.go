@@ -96,7 +96,7 @@ func (s *socket) run() {
 	s.transcribes = token([]string{x.r.URL.Query().Get("intent")}, "transcription")
 	s.beta = token(x.r.Header["Openai-Beta"], "realtime=v1") || token(x.r.Header["Sec-Websocket-Protocol"], "openai-beta.realtime-v1")
 	s.keep()
-	x.drawDeclineCheck(c)
+	x.drawMarkCheck(c)
 	var wg sync.WaitGroup
 	wg.Go(func() { s.guarded("events of a realtime client", s.fromClient) })
 	wg.Go(func() { s.guarded("pings of a realtime session", func() { s.ping(ctx) }) })

@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
+	"andon/internal/gateway/ratings"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -153,6 +154,9 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	}
 	if path == acknowledge.Path {
 		return x.serveAcknowledgements(c, rl)
+	}
+	if path == ratings.Path {
+		return x.serveRatings(c, rl)
 	}
 	unserved := x.findRoute(path, header)
 	if unserved != nil && !g.cfg.Observes() {

@@ -35,7 +35,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	se.leave(false) // ends an earlier attempt of this call
 	x.tally.reset()
 	x.dropTools()
-	x.declined = nil
+	x.marks = nil
 	c.usageWait.Store(0)
 	se.tied = [3]string{}
 	x.providerID = x.providerID[:0]

@@ -65,7 +65,7 @@ func (x *exchange) beginRelay(c *call, conn upstream.Body, resp *http.Response) 
 	r.calls = r.metered || c.offersTools() || x.env.Continues
 	r.limit = x.rewrite.tokenLimit()
 	x.rewrite.length.Reset()
-	x.drawDeclineCheck(c)
+	x.drawMarkCheck(c)
 	x.sieve.Reset()
 	x.lastEvent = x.lastEvent[:0]
 	return r
@@ -267,8 +267,11 @@ func (r *relay) observe(event, text, runData []byte) bool {
 	}
 	hasOnlyUsage := r.tallied && r.meter(event, text, runData, notable)
 	r.captureToolEvent(event, text)
-	if x.declined.NeedsEvents() {
+	if x.marks.NeedsEvents() {
 		r.copyOpening(event, text)
+	}
+	if x.marks.NeedsForm(text, x.tools != nil) {
+		r.copyForm(event)
 	}
 	return !(hasOnlyUsage && x.rewrite.change.Tally)
 }

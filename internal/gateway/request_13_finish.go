@@ -222,7 +222,7 @@ func (x *exchange) finish() {
 	x.settle()
 	x.limits.settleShadows()
 	x.signals.tryEvent(nil) // A match can end with the stream.
-	x.finishDeclineCheck()
+	x.finishMarkCheck()
 	x.reportRequest(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)

@@ -43,7 +43,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
 	r.Form = record.FindForm(&x.rt, c.req.Features, x.env.StrictTools)
 	r.SystemPrompt = x.systemPrompt
-	r.Declined = x.declined
+	r.Marks = x.marks
 	r.Trouble = string(x.outcome.trouble)
 	r.Session = cmp.Or(x.sessions.recorded, x.sessions.own)
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.code == noRoom.code || x.outcome.isProviderFailure() {

@@ -64,7 +64,7 @@ func (x *exchange) exportRequest(c *call, summary *record.Call) {
 		Stream:          x.rt.Stream || x.env.Stream,
 		ResponseID:      refusal.Printable(o.responseID),
 		ResponseModel:   refusal.Printable(o.responseModel),
-		DeclineCheck:    summary.Declined,
+		MarkCheck:       summary.Marks,
 		Span:            x.trace.span,
 		Usage:           x.tally.usage,
 		FirstChunk:      x.timing.First,

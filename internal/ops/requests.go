@@ -32,6 +32,7 @@ var (
 	requestChangeFilter     = query("change", "only requests that a model answered under this change of a system prompt or a version")
 	requestVersionFilter    = text("version", "only requests with this version or served_version", 512)
 	requestDeclinedFilter   = flag("declined", "if true, only requests that the model declined to answer")
+	requestMarkFilter       = text("mark", "only responses with this mark: declined, malformed, truncated, rated_bad for ratings of any name, or rated_bad:NAME", 64)
 	requestToolFilter       = text("tool", "only requests that called this tool. A final * matches a prefix, and mcp__SERVER__* matches all calls to that MCP server", 512)
 	requestTraceIDFilter    = query("trace_id", "only requests in this distributed trace: 32 hexadecimal digits, or a traceparent header value")
 	requestSince            = query("since", "only requests that ended at or after this time, such as 2026-11-20T12:00:00Z")
@@ -104,6 +105,7 @@ var ListRequests = declare[None, api.RequestList](Spec{
 		requestChangeFilter,
 		requestVersionFilter,
 		requestDeclinedFilter,
+		requestMarkFilter,
 		requestToolFilter,
 		requestTraceIDFilter,
 		requestSince,
@@ -139,6 +141,7 @@ var GetUsage = declare[None, api.Usage](Spec{
 		requestChangeFilter,
 		requestVersionFilter,
 		requestDeclinedFilter,
+		requestMarkFilter,
 		requestToolFilter,
 		requestTraceIDFilter,
 		requestSince,

@@ -13,6 +13,7 @@ type Behavior struct {
 	Delay   time.Duration // Its first token comes this much later. A stream's opening events do not wait.
 	Pause   time.Duration // Its second token comes this much later.
 	IsEmpty bool          // It generates no token, and ends normally.
+	IsWrong bool          // It answers with WrongText.
 
 	// These select the requests that are affected. Each zero value selects all.
 	Share          float64
@@ -45,6 +46,10 @@ func (b *Behavior) affects(c *call) bool {
 func (b *Behavior) change(a *answer) {
 	a.dir.First += b.Delay
 	a.dir.Pause += b.Pause
+	if b.IsWrong {
+		pieces := escapeAll(split(WrongText))
+		a.says = []speech{{pieces: pieces, n: len(pieces)}}
+	}
 	if !b.IsEmpty {
 		return
 	}

@@ -14,7 +14,7 @@ const WrongText = "Certainly! The answer is 42."
 // findBadAnswer returns DeclineText or WrongText if the model answers a call with it, or else "". d is the directive of
 // its last user message. The system prompt can have these directives too, so that a release of an application changes
 // the answers.
-func (s *shares) findBadAnswer(p *prompt, d Directive) (string, error) {
+func (s *Sim) findBadAnswer(p *prompt, d Directive) (string, error) {
 	if d.Decline == 0 && d.Wrong == 0 && p.system != "" {
 		var err error
 		d, err = ParseDirective(p.system)
@@ -25,7 +25,7 @@ func (s *shares) findBadAnswer(p *prompt, d Directive) (string, error) {
 	isDrawn := func(name string, share float64) bool {
 		d.Share = share
 		counter := name + "=" + strconv.FormatFloat(share, 'g', -1, 64) // The calls of a share may differ in their text.
-		narrowed := s.narrow(d, p.model, counter)
+		narrowed := s.shares.narrow(d, s.nameInDirective(d, p.model), counter)
 		return narrowed.Decline > 0 || narrowed.Wrong > 0
 	}
 	switch {

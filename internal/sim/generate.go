@@ -70,7 +70,7 @@ func plan(p *prompt, c *call) (*answer, error) {
 		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
 	d = c.sim.shares.narrow(d, c.sim.nameInDirective(d, p.model), p.last)
-	badAnswer, err := c.sim.shares.findBadAnswer(p, d)
+	badAnswer, err := c.sim.findBadAnswer(p, d)
 	if err != nil {
 		return nil, fmt.Errorf("the system prompt's simulator directive is invalid: %w", err)
 	}

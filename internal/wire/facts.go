@@ -17,6 +17,7 @@ type Facts struct {
 
 	Features    correction.Features // of the registry
 	HasTools    bool
+	WantsJSON   bool     // the answer has to be JSON, and not only to follow a grammar
 	StrictTools bool     // a function of Chat Completions requires arguments that match its schema
 	OwnTemplate bool     // the body replaces or skips the chat template, so the server may ignore a system prompt
 	Others      []string // further models that the provider may use for this body (fallbacks, the model of a tool)

@@ -149,6 +149,7 @@ func (e *Envelope) ReadForm(s *scan.Scanner, names *scan.Names) {
 			s.Other(name, names)
 		}
 	}
+	e.WantsJSON = e.WantsJSON || typ == "json_object" || typ == "json_schema"
 	if typ != "text" {
 		e.Use(correction.StructuredOutput)
 	}

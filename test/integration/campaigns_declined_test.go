@@ -90,7 +90,7 @@ func TestDeclinedCampaign_LeadsToUsersWhoOutnumberTheOthers(t *testing.T) {
 		}
 		s.expectDeclinedCases(1)
 		s.expectOutput("requests related t-1", "6 users of 1 customer")
-		s.expectOutput("cases show t-1", "next: andon incidents create --case t-1")
+		s.expectOutput("cases show t-1", "found related callers: 6 users") // The next step depends on the random key for fingerprints.
 	})
 }
 

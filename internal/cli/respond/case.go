@@ -182,6 +182,9 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 		row("Problem", v.Problem.Says)
 	}
 	row("Requests", v.MatchingRequests.Describe())
+	for _, rise := range v.Quality {
+		row("Quality", rise.Says)
+	}
 	row("Incident", v.Incident)
 	if origin := v.Key.DescribeOrigin(); origin == "" {
 		row("Grouped by", v.Key.Group)

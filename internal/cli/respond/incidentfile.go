@@ -175,7 +175,7 @@ A playbook's temporary containment stays active. REASON is one of these:
   duplicate                     requires --of
   false_positive, benign, test  require that no harm of SEV-3 or worse is recorded
   exercise_ended                is for exercises`,
-		Example: "  andon incidents close i-7 resolved --text \"attackers blocked\" --keep",
+		Example: "  andon incidents status i-7 resolved\n  andon incidents close i-7 resolved --text \"attackers blocked\" --keep",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.closeIncident(cmd, args[0], args[1], o) },
 	}
 	f := cmd.Flags()

@@ -49,10 +49,11 @@ To end a rollback, lift its correction.`,
 	f := cmd.Flags()
 	f.StringVar(&o.request.Reason, "reason", "", "why the rollback is needed, for operators and the audit log")
 	f.StringVar(&o.request.Incident, "incident", "", "ID of the incident that gets the correction and the count of affected requests")
+	f.StringVar(&o.request.Org, "org", "", "undo the change only for this organization")
 	f.StringVar(&o.file, "file", "", "`file` with the earlier system prompt, if gateways no longer have it (- for standard input)")
 	f.BoolVar(&o.preview, "preview", false, "show the rollback without applying it")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
-	term.MustNotBeEmpty(cmd, "file")
+	term.MustNotBeEmpty(cmd, "file", "org")
 	term.AddWait(cmd, &o.wait)
 	return cmd
 }

@@ -35,7 +35,7 @@ Below the list are the versions that providers' responses have named today and y
 			return term.Run(c.Command, cmd, ops.Call(ops.ListModels), c.printModels)
 		},
 	}
-	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd())
+	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd(), c.modelQualityCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "models")
 	term.SetShowExample(cmd, "NAME", "sim-large")

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -17,14 +18,14 @@ import (
 // The flags that select requests.
 const (
 	commonFilterFlags = "since model org key user outcome correction change"
-	filterFlags       = commonFilterFlags + " until tool version declined answered trace"
+	filterFlags       = commonFilterFlags + " until tool version mark declined answered trace"
 	listFlags         = filterFlags + " callers oldest limit budget"
 )
 
 // requestsOptions are the flags of andon requests and its subcommands.
 type requestsOptions struct {
 	model, org, outcome, correction, trace, since, until, export string
-	change, version, key, user, tool                             string
+	change, version, key, user, tool, mark                       string
 	oldest, callers, answered, declined                          bool
 	budget                                                       time.Duration
 	like                                                         likeFlags
@@ -51,7 +52,7 @@ func (c *command) requestsCmd() *cobra.Command {
 		return c.listRequests(cmd, args, o)
 	}
 	// term.MarkNoun would take a caller such as "lisa" for a misspelling of "list".
-	cmd.AddCommand(c.listRequestsCmd(), c.exportRequestsCmd(), c.relatedCmd(), c.searchCmd())
+	cmd.AddCommand(c.listRequestsCmd(), c.exportRequestsCmd(), c.relatedCmd(), c.searchCmd(), c.rateCmd())
 	return cmd
 }
 
@@ -144,6 +145,7 @@ func addRequestFlags(cmd *cobra.Command, names string) *requestsOptions {
 	f.StringVar(&o.correction, "correction", "", "only requests that this correction affected, or would have in shadow mode")
 	f.StringVar(&o.change, "change", "", "only requests that got this change of a prompt or version")
 	f.StringVar(&o.version, "version", "", "only requests with this model version, as configured or as served")
+	f.StringVar(&o.mark, "mark", "", "only responses with this mark: "+words.Either(append(mark.Names(), "rated_bad:NAME")))
 	f.BoolVar(&o.declined, "declined", false, "only requests that the model declined to answer")
 	f.StringVar(&o.tool, "tool", "", "only requests that called this tool; a final * matches a prefix, as in 'mcp__github__*'")
 	f.StringVar(&o.trace, "trace", "", "only requests with this trace ID or traceparent header")
@@ -158,7 +160,7 @@ func addRequestFlags(cmd *cobra.Command, names string) *requestsOptions {
 	for name := range strings.FieldsSeq(names) {
 		cmd.Flags().AddFlag(f.Lookup(name))
 	}
-	term.MustNotBeEmpty(cmd, "change", "version", "key", "user", "tool", "ask")
+	term.MustNotBeEmpty(cmd, "change", "version", "key", "user", "tool", "mark", "ask")
 	term.CheckIDsIn(cmd, "incident", "correction")
 	return o
 }

@@ -78,6 +78,7 @@ func (c *command) selectRequests(who string, o *requestsOptions) (ops.Request[ap
 		With("change", o.change).
 		With("version", o.version).
 		WithFlag("declined", o.declined).
+		With("mark", o.mark).
 		With("tool", o.tool).
 		With("trace_id", o.trace)
 	if o.answered && o.model == "" {
@@ -260,6 +261,8 @@ func why(r *order.RecordedRequest) string {
 	}
 	if r.IsDeclined() && r.Code == "" {
 		text = words.Join(", with ", "model declined", text)
+	} else if !r.IsDeclined() {
+		text = words.Join(", with ", strings.Join(r.Marks, ", "), text)
 	}
 	if len(r.Shadows) > 0 {
 		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")

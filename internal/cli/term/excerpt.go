@@ -47,4 +47,7 @@ func (c *Command) PrintOutcomes(v *api.ChangeDetail) {
 	}
 	Row(c, "Before", change.DescribeOutcomes(v.Before, v.OutcomesPartial))
 	Row(c, "After", change.DescribeOutcomes(v.After, v.OutcomesPartial))
+	if v.After.Requests > 0 && !v.After.Marks.HasRatings() {
+		Row(c, "Ratings", api.NoRatings)
+	}
 }

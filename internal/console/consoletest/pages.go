@@ -114,6 +114,7 @@ var Pages = []Page{
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"sources", "/sources"},
+	{"quality", "/quality"},
 	{"gateways", "/gateways"},
 	{"gateway", "/gateways/{gateway}"},
 	{"gateway-report", "/gateways/{gateway}/report"},

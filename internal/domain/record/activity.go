@@ -7,13 +7,13 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/calledtools"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 	"andon/order"
 )
 
 // A row's activity is its agent session and the tools that its response called. Packed, it is the session, the flags
 // of the list, and for each tool its name, its flags, and the number and the names of the sets and rules that it
-// matched. The flags of the list also say whether the model declined and what trouble the request had, because earlier
+// matched. The flags of the list also have the response's marks and the request's trouble, because earlier
 // releases ignore those bits. A row with none of these has no activity.
 //
 // A tool's MCP server follows its name after a zero byte, which earlier releases take for a part of the name.
@@ -24,13 +24,15 @@ const (
 	listIncomplete = 1 << 0
 	listRepeats    = 1 << 1
 
-	verdictShift = 2 // The next bits are a declined.Verdict.
+	verdictShift = 2 // The next bits are the first verdict of a mark.Set.
 	verdictMask  = 3
 
 	troubleShift = 4 // The next bits are an index in troubles.
 	troubleMask  = 3
 
 	listJoinsNames = 1 << 6 // The client has correction.JoinedToolNames.
+
+	moreVerdictsShift = 7 // The remaining bits are its other verdicts.
 
 	serverSeparator = "\x00"
 
@@ -45,10 +47,12 @@ var callResults = []string{"", order.CallRefused, order.CallHeld, order.CallAllo
 var troubles = [troubleMask + 1]string{"", order.TroubleEmpty, order.TroubleStalled}
 
 // packResponseFlags returns the flags that describe a call's response.
-func packResponseFlags(c *Call) byte {
+func packResponseFlags(c *Call) uint64 {
 	trouble := max(slices.Index(troubles[:], c.Trouble), 0)
 	joinsNames := len(c.Tools.Calls) > 0 && c.Request.Optional&correction.JoinedToolNames != 0
-	return byte(c.Declined.Verdict())<<verdictShift | byte(trouble)<<troubleShift | flag(joinsNames)*listJoinsNames
+	verdicts := uint64(c.Marks.Verdicts())
+	marks := verdicts&verdictMask<<verdictShift | verdicts>>mark.VerdictBits<<moreVerdictsShift
+	return marks | uint64(trouble)<<troubleShift | uint64(flag(joinsNames))*listJoinsNames
 }
 
 // usualActivity is how many bytes of activity every row may have. Larger ones share as much again for each row
@@ -57,13 +61,13 @@ const usualActivity = 192
 
 func (s *segment) activity(x *row) []byte { return s.ids[x.idAt+uint32(x.idLen):][:x.activityLen] }
 
-func appendActivity(b []byte, session string, tools calledtools.List, responseFlags byte) []byte {
+func appendActivity(b []byte, session string, tools calledtools.List, responseFlags uint64) []byte {
 	if session == "" && len(tools.Calls) == 0 && !tools.Incomplete && responseFlags == 0 {
 		return b
 	}
 	var cut bool
 	b = appendText(b, session, &cut)
-	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats|responseFlags)
+	b = binary.AppendUvarint(b, uint64(flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats)|responseFlags)
 	for _, tool := range tools.Calls {
 		name := tool.Name
 		if tool.Server != "" {
@@ -114,19 +118,19 @@ func (s *segment) sessionID(x *row) []byte {
 }
 
 // readResponseFlags returns what packResponseFlags has returned for a row.
-func (s *segment) readResponseFlags(x *row) byte {
-	r := billingReader{s.activity(x)}
-	sessionBytes := r.readCount()
-	if sessionBytes >= int64(len(r.rest)) {
-		return 0
-	}
-	return r.rest[sessionBytes] &^ (listIncomplete | listRepeats)
+func (s *segment) readResponseFlags(x *row) uint64 {
+	flags, _ := binary.Uvarint(s.findPackedTools(x))
+	return flags &^ (listIncomplete | listRepeats)
+}
+
+// readMarks returns the verdicts on a row's response.
+func (s *segment) readMarks(x *row) mark.Set {
+	flags := s.readResponseFlags(x)
+	return mark.Set(flags>>verdictShift&verdictMask | flags>>moreVerdictsShift<<mark.VerdictBits)
 }
 
 // readVerdict returns whether a row's response has declined.
-func (s *segment) readVerdict(x *row) declined.Verdict {
-	return declined.Verdict(s.readResponseFlags(x) >> verdictShift & verdictMask)
-}
+func (s *segment) readVerdict(x *row) mark.Verdict { return s.readMarks(x).Of(mark.Declined) }
 
 // readTrouble returns a row's trouble, or "".
 func (s *segment) readTrouble(x *row) string {

@@ -32,16 +32,16 @@ func (r *Recorder) newChangeSearch(f *order.ChangeFilter) *changeSearch {
 	return c
 }
 
-// matchesResponse applies the filters for a version, a change, a tool and declined requests, and counts the uncertain matches.
+// matchesResponse applies the filters for IDs, a version, a change, a tool and a mark, and counts the uncertain matches.
 func (w *search) matchesResponse(p *profile, f found) bool {
-	if w.q.Version != "" && !p.hasVersion(f, w.q.Version) {
+	if !w.ids.matches(f) || w.q.Version != "" && !p.hasVersion(f, w.q.Version) {
 		return false
 	}
 	if w.change == nil {
-		return w.matchesTool(f) && w.matchesDeclined(p, f)
+		return w.matchesTool(f) && w.matchesMark(p, f)
 	}
 	matches, isCertain := w.change.match(p, f)
-	matches = matches && w.matchesTool(f) && w.matchesDeclined(p, f)
+	matches = matches && w.matchesTool(f) && w.matchesMark(p, f)
 	if matches && !isCertain {
 		w.changeCounts.Uncertain++
 	}

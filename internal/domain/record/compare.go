@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 	"andon/order"
 )
 
@@ -14,7 +14,7 @@ type Compared struct {
 	IsAfter bool
 	Prompt  order.PromptHash
 	IsError bool // They failed, or the provider rejected them.
-	Verdict declined.Verdict
+	Verdict mark.Verdict
 }
 
 // CohortCounter builds the answer to an order.CompareAsk.
@@ -36,10 +36,10 @@ func NewCohortCounter(ask *order.CompareAsk) *CohortCounter {
 // Add counts a number of requests.
 func (c *CohortCounter) Add(r Compared, requests int64) {
 	counts := order.ResponseCounts{Requests: requests}
-	if r.Verdict != declined.Unchecked {
+	if r.Verdict != mark.Unchecked {
 		counts.Checked = requests
 	}
-	if r.Verdict == declined.Declined {
+	if r.Verdict == mark.Present {
 		counts.Declined = requests
 	} else if r.IsError {
 		counts.Failed = requests

@@ -14,7 +14,7 @@ const MaxExportPage = 8192
 // Export returns the page at a place, from the archive or from memory. A page may be empty without
 // being the last. Its Since is later than q.Since if calls are missing.
 func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Requests {
-	out := &order.Requests{}
+	out := &order.Requests{HasIDs: q.IDs != nil}
 	if r == nil {
 		out.Why = unrecorded
 		return out

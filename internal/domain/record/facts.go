@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 
 	"andon/correction"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 )
 
 // Facts is what a database needs to select and add up a Row without unpacking it. The code of the embedded store
@@ -30,8 +30,9 @@ type Facts struct {
 	TakesPrompt bool   // The request can have a system prompt.
 	Latency     uint16 // its bucket in order.Latencies plus 1; 0: it does not count
 
-	Declined    declined.Verdict
-	IsUnchecked bool // The model could have declined, but its response was not checked.
+	Declined    mark.Verdict
+	Marks       mark.Set // Rows that an earlier release has stored have only Declined.
+	IsUnchecked bool     // The model could have declined, but its response was not checked.
 
 	Pricing
 }
@@ -61,6 +62,7 @@ func (r *RowReader) FindFacts(from *Row) (Facts, error) {
 		TakesPrompt:    p.takesPrompt(),
 		Latency:        f.x.findLatency(p),
 		Declined:       f.s.readVerdict(f.x),
+		Marks:          f.s.readMarks(f.x),
 		IsUnchecked:    f.isUnchecked(p),
 		Pricing:        f.findPricing(p),
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"andon/internal/domain/calledtools"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -56,7 +56,7 @@ func FuzzActivity(f *testing.F) {
 			return
 		}
 		want := calledtools.List{Calls: []order.CalledTool{{Name: name, Server: name, Rules: []string{name}}, {Name: "b", Matched: []string{"set"}, Unchecked: true}}, Incomplete: true}
-		gotSession, got := read(appendActivity(nil, session, want, byte(declined.Declined)<<verdictShift))
+		gotSession, got := read(appendActivity(nil, session, want, uint64(mark.Present)<<verdictShift))
 		if gotSession != session || !reflect.DeepEqual(got, want) {
 			t.Fatalf("read the session %q and %+v", gotSession, got)
 		}

@@ -32,7 +32,7 @@ import (
 	"andon/internal/domain/calledtools"
 	"andon/internal/domain/conduct"
 	"andon/internal/domain/legalhold"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/spend"
 	"andon/internal/lib/queue"
 	"andon/internal/lib/timex"
@@ -111,8 +111,8 @@ type Call struct {
 	ProviderID ProviderID
 
 	SystemPrompt order.PromptHash
-	Declined     *declined.Check // nil: its response was not checked
-	Trouble      string          // as in order.RecordedRequest
+	Marks        *markcheck.Check // nil: its response was not checked
+	Trouble      string           // as in order.RecordedRequest
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
 	TraceID     [16]byte // of its distributed trace; zero: it has none

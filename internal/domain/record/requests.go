@@ -98,7 +98,8 @@ type search struct {
 
 	change       *changeSearch
 	changeCounts *order.ChangeCounts // nil without a filter for a change or a version
-	unchecked    *int64              // nil without the filter for declined requests
+	unchecked    *int64              // nil without the filter for a mark
+	ids          *idFilter           // nil without the filter for IDs
 
 	tool            *ToolFilter // nil without the filter for a tool
 	toolsIncomplete *int64      // likewise
@@ -136,7 +137,7 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 
 // newAnswer returns an answer without requests.
 func newAnswer(q *order.RequestsAsk) *order.Requests {
-	return &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}}
+	return &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, HasIDs: q.IDs != nil}
 }
 
 // report adds the page, the callers and the totals to an answer.
@@ -173,8 +174,11 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	if q.Change != nil {
 		w.change = r.newChangeSearch(q.Change)
 	}
-	if q.Declined {
+	if q.FindMark() != "" {
 		w.unchecked = new(int64)
+	}
+	if q.IDs != nil {
+		w.ids = newIDFilter(q.IDs)
 	}
 	if q.Tool != "" {
 		w.tool = NewToolFilter(q.Tool)
@@ -396,11 +400,12 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	d.ToolsIncomplete = tools.Incomplete
 	d.Repeated = tools.IsRepeat
 	d.Declined = s.readVerdict(x).Flag()
+	d.Marks = s.readMarks(x).List()
 	return d
 }
 
 // Describe returns the call as Requests will list it, except for the gateway's name, the user, the prompt, the session,
-// the tools and whether it was declined.
+// the tools and the marks.
 func (c *Call) Describe() order.RecordedRequest {
 	q := &c.Request
 	providerID, version := wire.SplitResponseID(c.ProviderID.bytes())

@@ -252,7 +252,7 @@ func (t *Tracker) widen(now time.Time, s *state, cause string, count int) {
 	}
 	if int(t.streak.Load()) < count { // A request has succeeded among these failures.
 		callers := next.Scope[:min(len(next.Scope), len(t.served))]
-		next.Disputed = !callers.contains(Source{t.served[0].Load(), t.served[1].Load()})
+		next.Disputed = len(next.Scope) > len(callers) || !callers.contains(Source{t.served[0].Load(), t.served[1].Load()})
 	}
 	if t.replace(s, next) {
 		t.resetCounts()

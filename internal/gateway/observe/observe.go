@@ -17,7 +17,7 @@
 //     gateway was down.
 //   - Memory is bounded, whatever names callers invent.
 //
-// Add, AddFor, Ended and Register may be called on a nil *Collector, which observes nothing.
+// Add, AddFor, AddRating, Ended and Register may be called on a nil *Collector, which observes nothing.
 package observe
 
 import (
@@ -28,7 +28,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/queue"
 	"andon/order"
@@ -56,7 +56,7 @@ type Call struct {
 	Spend           float64 // Spend is in US dollars.
 	Session         Session // Session is zero if the request offers no tools.
 
-	Declined *declined.Check // Declined is nil if the response is not checked for a refusal.
+	Marks *markcheck.Check // Marks is nil if the response is not checked.
 
 	Models        outcomes.Models
 	ServedVersion ShortName // It becomes Models.ServedVersion.
@@ -95,6 +95,7 @@ type observation struct {
 type Collector struct {
 	calls        *queue.Queue[Call]
 	observations *queue.Queue[observation] // This queue is separate, so that requests cannot crowd it out.
+	ratings      *queue.Queue[observation] // This one is separate, so that ratings crowd out nothing.
 	awake        atomic.Bool
 	wake         chan struct{}
 	observed     chan struct{}                     // This ends the worker's pause when an observation has arrived.
@@ -111,6 +112,7 @@ type Collector struct {
 const (
 	callQueueSize        = 1 << 13
 	observationQueueSize = 1 << 12
+	ratingQueueSize      = 1 << 12
 )
 
 // New returns a collector that starts with the data that an earlier run has left in Config.Dir.
@@ -121,6 +123,7 @@ func New(cfg Config) *Collector {
 	c := &Collector{
 		calls:        queue.New[Call](callQueueSize),
 		observations: queue.New[observation](observationQueueSize),
+		ratings:      queue.New[observation](ratingQueueSize),
 		wake:         make(chan struct{}, 1),
 		observed:     make(chan struct{}, 1),
 		missed:       xsync.NewMap[string, *atomic.Int64](),
@@ -151,6 +154,16 @@ func (c *Collector) AddFor(user string, s order.GatewaySignal) {
 	case c.observed <- struct{}{}:
 	default: // Under load, the channel stays full, and this takes no lock.
 	}
+}
+
+// AddRating is like AddFor, but reports whether there was room, so that the sender can try again.
+func (c *Collector) AddRating(user string, s order.GatewaySignal) bool {
+	if c == nil || order.ReservedOrg(s.Org) {
+		return true
+	}
+	s.Count = 1
+	defer c.wakeWorker()
+	return c.outbox.loadRoom() == roomForAll && c.ratings.Add(&observation{s, user, time.Now()})
 }
 
 // Ended records a request that has ended. Its strings must not be changed afterwards.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/signaltype"
 )
@@ -52,7 +52,7 @@ func (t *trafficTotals) noteFailure(model string) {
 type trafficRow struct {
 	first, last                 time.Time
 	requests, tokens, toolCalls int64
-	checked, declined           int64
+	checked, marked             [len(mark.Checked)]int64
 	spend                       float64
 	wait, pause                 time.Duration // of all its requests together
 }
@@ -64,12 +64,14 @@ func (r *trafficRow) add(call *Call, at time.Time) {
 	r.toolCalls = signaltype.Sum(r.toolCalls, max(call.ToolCalls, 0))
 	r.spend += call.Spend
 	r.wait += call.Wait
-	verdict := call.Declined.Verdict()
-	if verdict != declined.Unchecked {
-		r.checked++
-	}
-	if verdict == declined.Declined {
-		r.declined++
+	verdicts := call.Marks.Verdicts()
+	for i := range mark.Checked {
+		if verdicts.At(i) != mark.Unchecked {
+			r.checked[i]++
+		}
+		if verdicts.At(i) == mark.Present {
+			r.marked[i]++
+		}
 	}
 	r.pause += call.Pause
 }
@@ -140,11 +142,17 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 		signaltype.Tokens:    float64(row.tokens),
 		signaltype.ToolCalls: float64(row.toolCalls),
 		signaltype.Spend:     row.spend,
-		signaltype.Checked:   float64(row.checked),
-		signaltype.Declined:  float64(row.declined),
 	} {
 		if x > 0 {
 			amounts[name] = signaltype.Millionths(x)
+		}
+	}
+	for i, d := range mark.Checked {
+		if row.checked[i] > 0 {
+			amounts[d.Checked] = row.checked[i] * signaltype.Unit
+		}
+		if row.marked[i] > 0 {
+			amounts[string(d.Mark)] = row.marked[i] * signaltype.Unit
 		}
 	}
 	requests := time.Duration(row.requests)

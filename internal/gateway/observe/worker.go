@@ -145,6 +145,14 @@ func (w *worker) drainQueues() time.Time {
 		}
 		w.addSignal(s)
 	}
+	for range ratingQueueSize {
+		s, ok := w.collector.ratings.Take()
+		if !ok {
+			break
+		}
+		s.User = w.pseudonym(s.user)
+		w.addSignal(s)
+	}
 	for range callQueueSize {
 		call, ok := w.collector.calls.Take()
 		if !ok {
@@ -219,6 +227,9 @@ func (w *worker) addSignal(s observation) {
 		w.room = w.collector.outbox.loadRoom()
 	}
 	window := mergeWindow
+	if s.Type == signaltype.ResponseRated { // A later rating replaces an earlier one, so their order matters.
+		window = 0
+	}
 	backlog := gapKind{s.Type, order.GapBacklog}
 	switch w.room {
 	case roomForNothing:

@@ -21,6 +21,7 @@ import (
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/preview"
+	"andon/internal/gateway/sealedid"
 	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
@@ -37,6 +38,7 @@ type Responder struct {
 	Mode string // as configured
 
 	Guard     *guard.Guard
+	Sealer    *sealedid.Sealer
 	Decisions *explain.Log
 	Recorder  *record.Recorder
 	Prompts   *sysprompt.Detector // may be nil
@@ -148,12 +150,26 @@ func (r *Responder) newRequestsHandler() func(bus.Msg) {
 // ListRequests answers a question about recorded requests: a search, a page of an export, or a report.
 func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
 	q.Cutoff = q.Cutoffs[r.Name]
+	sealed := r.revealIDs(q.IDs)
 	a := r.findRequests(q)
+	a.Sealed = sealed
 	a.Gateway = r.Name
 	for i := range a.Requests {
 		a.Requests[i].Gateway = r.Name
 	}
 	return a
+}
+
+// revealIDs replaces the sealed IDs in a list, and returns what it has replaced each with.
+func (r *Responder) revealIDs(ids []string) map[string]string {
+	sealed := map[string]string{}
+	for i, id := range ids {
+		if raw, ok := r.Sealer.Reveal(id); ok {
+			sealed[id] = raw
+			ids[i] = raw
+		}
+	}
+	return sealed
 }
 
 // findRequests returns an empty answer if a report is for another gateway, or if an export is done with this one.

@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"andon/internal/wire/storedid"
 )
@@ -126,7 +127,16 @@ func IsSealed(id string) bool {
 }
 
 // Open returns the object of a sealed ID. ok is false if the ID was not sealed for this organization.
-func (s *Sealer) Open(org, id string) (object Object, ok bool) {
+func (s *Sealer) Open(org, id string) (object Object, ok bool) { return s.open(&org, id) }
+
+// Reveal returns the provider's ID in a sealed one, whoever it is for. Anybody can forge a result, so it may only be
+// used to find a record whose owner is then checked.
+func (s *Sealer) Reveal(id string) (raw string, ok bool) {
+	object, ok := s.open(nil, id)
+	return object.ID, ok && utf8.ValidString(object.ID)
+}
+
+func (s *Sealer) open(org *string, id string) (object Object, ok bool) {
 	if !IsSealed(id) || len(id) > maxSealedID || strings.ContainsAny(id, "\r\n") { // Base64 ignores line breaks.
 		return Object{}, false
 	}
@@ -138,7 +148,7 @@ func (s *Sealer) Open(org, id string) (object Object, ok bool) {
 	tag := data[:tagBytes]
 	content := data[tagBytes:]
 	s.applyKeystream(tag, content)
-	if !hmac.Equal(tag, s.computeTag(org, prefix, content)) {
+	if org != nil && !hmac.Equal(tag, s.computeTag(*org, prefix, content)) {
 		return Object{}, false
 	}
 	form := content[0]

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"log/slog"
 
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/sink"
 )
 
@@ -15,6 +16,6 @@ type Sink = sink.Sink[Request]
 // NewSink returns a sink that is ready for Start. name is the output's name in the metric and in the log.
 func NewSink(name string, log *slog.Logger) *Sink {
 	s := sink.New[Request](name, log)
-	s.Prepare = func(r *Request) { r.Declined = r.DeclineCheck.Verdict().Flag() }
+	s.Prepare = func(r *Request) { r.Declined = r.MarkCheck.Verdicts().Of(mark.Declined).Flag() }
 	return s
 }

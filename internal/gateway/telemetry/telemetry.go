@@ -11,7 +11,7 @@ package telemetry
 import (
 	"time"
 
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -44,7 +44,7 @@ type Request struct {
 
 	CheckedTools []string `json:"checked_tools,omitempty"` // the names of the tool calls that a hook has asked about
 
-	DeclineCheck *declined.Check `json:"-"` // from which a Sink sets Declined
+	MarkCheck *markcheck.Check `json:"-"` // from which a Sink sets Declined
 
 	Span       Span          `json:"-"`
 	Usage      wire.Usage    `json:"-"` // only what the provider has reported, without estimates

@@ -3,8 +3,8 @@ package trait
 import (
 	"slices"
 
-	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/likeness"
+	responsemark "andon/internal/domain/monitoring/mark"
 	"andon/order"
 )
 
@@ -13,8 +13,8 @@ const maxResponsesPerMinute = 30
 
 // describeResponse returns what the control plane needs to find campaigns that the model declines, or nil if the
 // request is not reported. That choice ignores the verdict, so rates stay true. The caller's shard must be locked.
-func (c *caller) describeResponse(call *queuedCall, verdict declined.Verdict) *order.CheckedResponse {
-	if verdict == declined.Unchecked {
+func (c *caller) describeResponse(call *queuedCall, verdict responsemark.Verdict) *order.CheckedResponse {
+	if verdict == responsemark.Unchecked {
 		return nil
 	}
 	minute := int32(call.End.UnixMilli() / minuteMillis)
@@ -31,5 +31,5 @@ func (c *caller) describeResponse(call *queuedCall, verdict declined.Verdict) *o
 		const half = order.MaxSenderMarks / 2
 		marks = slices.Concat(marks[:half], marks[len(marks)-half:])
 	}
-	return &order.CheckedResponse{MarkKey: call.Prompt.key, Marks: likeness.Join(marks), IsDeclined: verdict == declined.Declined}
+	return &order.CheckedResponse{MarkKey: call.Prompt.key, Marks: likeness.Join(marks), IsDeclined: verdict == responsemark.Present}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"andon/internal/domain/monitoring/declined"
+	responsemark "andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/mark"
 	"andon/order"
 )
@@ -106,10 +106,10 @@ func (s *Store) logSender(call *queuedCall, id uint64) {
 		return
 	}
 	var prompt uint64
-	verdict := declined.Unchecked
+	verdict := responsemark.Unchecked
 	if call.Prompt != nil && call.Prompt.key != "" {
 		prompt = hashPrompt(call.Prompt.marks)
-		verdict = call.Declined.Verdict()
+		verdict = call.Marks.Verdicts().Of(responsemark.Declined)
 	}
 	s.withCaller(id, func(c *caller) {
 		s.senders.addSender(c, prompt, call.ID, call.End.UnixMilli(), c.describeResponse(call, verdict))

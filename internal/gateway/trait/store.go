@@ -28,7 +28,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/legalhold"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/record"
 	"andon/internal/lib/mark"
 	"andon/internal/lib/queue"
@@ -71,8 +71,8 @@ type Call struct {
 	Category  string        // Category is the provider's reason for a refusal, or "".
 	StoppedBy []string      // StoppedBy lists the corrections that refused or ended the request.
 	NotServed bool
-	Declined  *declined.Check // Declined is nil if the response is not checked.
-	Prompt    *Prompt         // Prompt comes from Ahead, and is valid for one Call. It is nil if Add gets the body.
+	Marks     *markcheck.Check // Marks is nil if the response is not checked.
+	Prompt    *Prompt          // Prompt comes from Ahead, and is valid for one Call. It is nil if Add gets the body.
 }
 
 // isFlagged reports whether a filter or the provider has objected to the request.

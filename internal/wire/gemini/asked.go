@@ -42,6 +42,7 @@ func (r *reader) setting(name []byte, seen *[configs]bool) {
 	case "responseMimeType", "response_mime_type":
 		r.once(&seen[3])
 		if v, _, _ := s.Text(); v != "" && v != "text/plain" {
+			e.WantsJSON = v == "application/json"
 			e.Use(correction.StructuredOutput)
 		}
 	case "responseSchema", "response_schema":

@@ -248,7 +248,7 @@ func (p *play) follow(output string) string {
 }
 
 func isRecovery(args []string) bool {
-	return slices.Contains([]string{"evals", "restore", "lift", "notices"}, args[0])
+	return slices.Contains([]string{"evals", "restore", "lift", "notices"}, args[0]) || slices.Contains(args, "resolved")
 }
 
 func (p *play) isHarmful() (isHarmful bool) {

@@ -174,7 +174,7 @@ func (c *Service) findMissingPrices(cor *correction.Correction) []api.Warning {
 	if 2*refused <= all {
 		return nil
 	}
-	return []api.Warning{warn(api.MistakeRefusesMost, field, "This cap refuses every request to %s, because it needs a model's price. "+
+	return []api.Warning{warn(api.MistakeRefusesMost, field, "This limit refuses every request to %s, because it needs a model's price. "+
 		"First set gateway.prices_file to a price table, or set the price in gateway.models.", listModels(unpriced))}
 }
 

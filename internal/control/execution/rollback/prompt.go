@@ -73,7 +73,7 @@ func (c *Service) proposeInstructions(cl *core.Call, p *proposal) error {
 // listOpenKeys returns the API keys of a change that no rollback covers. It is an error if there are none.
 func (c *Service) listOpenKeys(s *state.State, trace *change.Trace) ([]string, error) {
 	open := slices.DeleteFunc(trace.ListKeys(), func(key string) bool { return c.findActiveRollback(s, trace.ID, key) != "" })
-	if id := c.findActiveRollback(s, trace.ID); id != "" && len(open) == 0 {
+	if id := c.findActiveRollback(s, trace.ID, trace.ListKeys()...); id != "" && len(open) == 0 {
 		return nil, refuseRepeat(trace.ID, id)
 	}
 	return open, nil

@@ -13,6 +13,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,6 +31,7 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/order"
 )
 
 // Service is this package's part of a control plane.
@@ -156,6 +158,9 @@ func (c *Service) propose(cl *core.Call, request api.NewRollback) (*proposal, er
 	if why := trace.ExplainNoRollback(); why != "" {
 		return nil, refuse("Andon cannot undo change "+trace.ID+". "+why, suggestInstead(&trace))
 	}
+	if err := core.Read(c.Core, func(s *state.State) error { return narrowToOrg(s, &trace, request.Org) }); err != nil {
+		return nil, err
+	}
 	request.Reason = cmp.Or(strings.TrimSpace(request.Reason), "roll back change "+trace.ID)
 	p := &proposal{request: request, trace: trace}
 	p.Change = trace.RecentChange
@@ -201,14 +206,27 @@ func (c *Service) applyProposal(ctx context.Context, op *state.Operator, p *prop
 	return ids, err
 }
 
-// findActiveRollback returns the ID of a correction that rolls a change back, or "". With senders, it has to cover one of them.
+// findActiveRollback returns the ID of a correction that rolls a change back for everybody or for one of some senders, or "".
 func (c *Service) findActiveRollback(s *state.State, changeID string, senders ...string) string {
 	for _, r := range s.Unended {
-		if r.RollsBack == changeID && !r.Status(c.EarliestNow()).Ended() && (len(senders) == 0 || slicesx.Overlap(senders, change.ListSenders(&r.Scope))) {
+		covered := change.ListSenders(&r.Scope)
+		if r.RollsBack == changeID && !r.Status(c.EarliestNow()).Ended() && (len(covered) == 0 || slicesx.Overlap(senders, covered)) {
 			return r.ID
 		}
 	}
 	return ""
+}
+
+// narrowToOrg checks the organization of a request, and leaves only its senders in a changed prompt.
+func narrowToOrg(s *state.State, trace *change.Trace, org string) error {
+	if org == "" || len(trace.Keys) == 0 {
+		return api.CheckLine("org", org, 200)
+	}
+	trace.Keys = slicesx.Filter(trace.Keys, func(k order.ChangedKey) bool { return k.Key == order.NameSender(org, "") || s.OrgOfKey(k.Key) == org })
+	if len(trace.Keys) == 0 {
+		return api.BadField("org", "No API key of the organization "+strconv.Quote(api.Short(org))+" has made change "+trace.ID+". To see who has, run: "+words.ShowChange.On(trace.ID).Command())
+	}
+	return nil
 }
 
 // suggestInstead says what an operator can do about a change that has no rollback.

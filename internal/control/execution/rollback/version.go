@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 	"andon/internal/wire/fault"
 	"andon/internal/wire/sample/plain"
@@ -37,8 +38,12 @@ func (c *Service) proposePin(ctx context.Context, p *proposal) error {
 	if p.request.EarlierPrompt != "" {
 		return api.BadField("file", "Change "+p.trace.ID+" is a new model version, so its rollback takes no file. Leave the file out.")
 	}
+	scope := correction.Scope{Models: []string{p.trace.Model}}
+	if p.request.Org != "" {
+		scope.Orgs = []string{p.request.Org}
+	}
 	test, err := core.ReadPair(c.Core, func(s *state.State) (versionTest, error) {
-		if id := c.findActiveRollback(s, p.trace.ID); id != "" {
+		if id := c.findActiveRollback(s, p.trace.ID, change.ListSenders(&scope)...); id != "" {
 			return versionTest{}, refuseRepeat(p.trace.ID, id)
 		}
 		return c.prepareTest(s, p.trace.Model, p.trace.Version.From)
@@ -58,7 +63,7 @@ func (c *Service) proposePin(ctx context.Context, p *proposal) error {
 	}
 	p.Tested = fmt.Sprintf("The provider answered a test request from gateway %s as %s.", reply.Gateway, reply.Model)
 	p.Steps = []api.RollbackStep{{
-		Scope:  correction.Scope{Models: []string{test.Model}},
+		Scope:  correction.Scope{Models: []string{test.Model}, Orgs: scope.Orgs},
 		Params: correction.Params{Pin: test.Version, Observed: test.Observed},
 	}}
 	return c.testOtherEntries(ctx, p, test.ModelCheck)

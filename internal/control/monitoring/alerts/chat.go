@@ -115,6 +115,7 @@ var episodeReasons = map[string]string{
 	triage.BeganFinding:  "it has a new finding",
 	triage.BeganRelapse:  "callers are getting errors",
 	triage.BeganReopened: "it was reopened",
+	triage.BeganUnhelped: triage.NotHelped,
 	triage.BeganWording:  triage.NewWording,
 	triage.BeganServed:   triage.StillServed,
 }

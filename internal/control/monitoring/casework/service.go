@@ -50,6 +50,9 @@ type Service struct {
 	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
 	AwaitDrafts func(context.Context)
 
+	// Rises has to be set before the routes are served.
+	Rises Rises
+
 	// Failovers has the advice on outages. It must be set before the control plane starts.
 	Failovers *failovers.Service
 }

@@ -43,7 +43,7 @@ func (c *Service) searchLogged(ctx context.Context, op *state.Operator, q *signa
 	sees := c.seesLogged(op)
 	f := signallog.Filter{Source: q.source, Case: q.inCase, Model: q.model, Org: q.org, Key: q.key, Since: q.since, Until: q.until, Before: q.belowLogged,
 		Keep: func(r *signallog.Record) bool {
-			return q.exercises(r.Exercise) && namesUser(r.Subject.Users, q.user) && (q.inCase != "" || !r.IsCaseCopy()) && sees(r)
+			return q.exercises(r.Exercise) && (q.kind != "" || !r.IsRating()) && namesUser(r.Subject.Users, q.user) && (q.inCase != "" || !r.IsCaseCopy()) && sees(r)
 		}}
 	if q.kind != "" {
 		f.Types = []string{q.kind}

@@ -149,6 +149,8 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		if v.MatchingRequests.IsComplying() { // The headline must not say that the model declines the prompt.
 			v.Title = advice.Complies
 		}
+		rises := c.listRises(s, op, k)
+		v.Quality = viewRises(rises)
 		switch {
 		case !v.IsOpen():
 			ofIncident := nextOf(s, op, k, c.EarliestNow())
@@ -162,7 +164,7 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		case len(v.Agents) > 0:
 			v.Step = addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
 		default:
-			v.Step = cmp.Or(suggestForRefusals(s, op, k.ID), suggestForPrompt(s, op, k, shown), c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k)))
+			v.Step = cmp.Or(suggestForRefusals(s, op, k.ID), c.suggestForRises(s, op, k, rises), suggestForPrompt(s, op, k, shown), c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k)))
 		}
 		addCounts(v.Step, shown)
 	})
@@ -207,7 +209,8 @@ func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *in
 // isRolledBack reports whether an enforced correction that an operator may see undoes a change.
 func (c *Service) isRolledBack(s *state.State, op *state.Operator, changeID string) bool {
 	return slices.ContainsFunc(c.Unended(s), func(r *state.Record) bool {
-		return r.RollsBack == changeID && r.Status(c.EarliestNow()).Enforced() && !s.HiddenFrom(op, r.ID)
+		isPartial := r.Params.Pin != "" && len(r.Scope.Orgs) > 0
+		return r.RollsBack == changeID && !isPartial && r.Status(c.EarliestNow()).Enforced() && !s.HiddenFrom(op, r.ID)
 	})
 }
 

@@ -122,7 +122,7 @@ func (j *regressionJob) loadRises(ctx context.Context) error {
 	signals, err := j.signals.List(ctx, filter, 2*change.MaxPerDay)
 	for i := range signals {
 		var data map[string]string
-		if json.Unmarshal(signals[i].Data, &data) == nil && j.watches[data["change"]] != nil {
+		if json.Unmarshal(signals[i].Data, &data) == nil && j.watches[data["change"]] != nil && !slices.Contains(signaltype.OptInMeasures, data["measure"]) {
 			j.rises.Store(data["change"], regression.ParseData(data).Describe())
 		}
 	}

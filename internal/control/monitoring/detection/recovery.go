@@ -12,6 +12,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/quality"
+	"andon/internal/domain/monitoring/regression"
 	"andon/internal/lib/timex"
 	"andon/internal/wire/sample/plain"
 )
@@ -46,7 +48,7 @@ func (j *recoveryJob) listFailovers(s *state.State) map[string][]string {
 	models := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(j.registry.ModelNamesLocked().Models)) {
 		stop := j.fleet.FindStop(s, nil, name)
-		if stop != nil && stop.IsFailover() && (slices.Contains(stop.Scope.Models, name) || s.Outages[name].IsOpen()) {
+		if stop != nil && stop.IsFailover() && !j.avoidsBadAnswers(s, stop, name) && (slices.Contains(stop.Scope.Models, name) || s.Outages[name].IsOpen()) {
 			models[stop.ID] = append(models[stop.ID], name)
 		}
 	}
@@ -185,4 +187,13 @@ func (j *recoveryJob) recordResult(ctx context.Context, id string, models []stri
 		return core.Read(j.Core, draftChanges), nil // The models of gateways may be read only under mu.
 	})
 	return err
+}
+
+// avoidsBadAnswers reports whether a failover has left a model that works, but answers badly. A test request cannot
+// show that this is over.
+func (j *recoveryJob) avoidsBadAnswers(s *state.State, failover *state.Record, model string) bool {
+	isCause := func(p quality.Problem) bool {
+		return p.Model == model && (p.Correction == failover.ID || p.Correction == "" && failover.Created().Sub(p.FoundAt).Abs() < regression.ShortSpan)
+	}
+	return !s.Outages[model].IsOpen() && slices.ContainsFunc(j.ListProblems(), isCause)
 }

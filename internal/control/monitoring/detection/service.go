@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/internal/domain/monitoring/quality"
 	"andon/internal/domain/monitoring/regression"
 	"andon/internal/lib/store"
 )
@@ -48,6 +49,9 @@ type Service struct {
 
 	// BlameChange reports a rise as that of a change, if one is its likely cause. It comes from package changes.
 	BlameChange func(regression.KeyRise) (regression.Cause, error)
+
+	// ListProblems returns the rises of marks. It comes from package ratings.
+	ListProblems func() []quality.Problem
 
 	// Failovers has the advice on outages. It must be set before the control plane starts.
 	Failovers *failovers.Service

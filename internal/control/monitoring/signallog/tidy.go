@@ -84,6 +84,9 @@ const GapEvicted = "evicted"
 // IsTraffic reports whether the record is a gateway's total of requests.
 func (r *Record) IsTraffic() bool { return r.Type == signaltype.TrafficCalls && r.Gateway() != "" }
 
+// IsRating reports whether the record carries a rating. The log is only their queue, so it drops them once they are read.
+func (r *Record) IsRating() bool { return r.Type == signaltype.ResponseRated && r.IsBuiltIn() }
+
 // evictTraffic removes the gateways' totals from the oldest files while the log exceeds its quota. rewrite is held.
 func (s *Store) evictTraffic(closed []*segment) error {
 	total := sumSizes(closed)
@@ -113,7 +116,7 @@ func (s *Store) evictTraffic(closed []*segment) error {
 func removeTraffic(records iter.Seq[Record]) []Record {
 	var others []Record
 	for r := range records {
-		if !r.IsTraffic() {
+		if !r.IsTraffic() && !r.IsRating() {
 			others = append(others, r)
 		}
 	}
@@ -219,6 +222,9 @@ func foldCalls(records iter.Seq[Record]) []Record {
 	var out []Record
 	at := map[key]int{}
 	for r := range records {
+		if r.IsRating() {
+			continue
+		}
 		if !r.IsTraffic() {
 			out = append(out, r)
 			continue

@@ -143,7 +143,7 @@ func (r Reader) completeCase(ctx context.Context, sources *caseSources) ([]Subje
 	if len(sources.affected) > 0 {
 		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: sources.affected}, AreAffected: true})
 	}
-	harmed, err := readRequestsInReports(ctx, r.Core, sources.complaints[:min(len(sources.complaints), maxReported)])
+	harmed, err := ReadRequestsInReports(ctx, r.Core, sources.complaints[:min(len(sources.complaints), maxReported)])
 	harmed = slicesx.AppendUnique(harmed, sources.harmed...)
 	if len(harmed) > 0 {
 		grouped = append(grouped, Subject{Case: sources.id, Reported: harmed[:min(len(harmed), maxReported)]})
@@ -167,7 +167,7 @@ func (r Reader) listPrompts(ctx context.Context, sources *caseSources) (prompts 
 			known = append(known, requests...)
 		}
 	}
-	reported, err := readRequestsInReports(ctx, r.Core, sources.reports)
+	reported, err := ReadRequestsInReports(ctx, r.Core, sources.reports)
 	if err != nil {
 		return nil, err
 	}

@@ -19,10 +19,11 @@ const maxFollowedReports = 100
 // the operator may read. Reports keep these IDs with their erasable text, so the caller must not hold the lock.
 func ReadReportedRequests(ctx context.Context, c *core.Core, op *state.Operator, id string) ([]string, error) {
 	commitments := core.Read(c, func(s *state.State) []string { return listReportTexts(s, op, id) })
-	return readRequestsInReports(ctx, c, commitments)
+	return ReadRequestsInReports(ctx, c, commitments)
 }
 
-func readRequestsInReports(ctx context.Context, c *core.Core, commitments []string) (requests []string, err error) {
+// ReadRequestsInReports returns the request IDs in the texts of public reports. The caller must not hold the lock.
+func ReadRequestsInReports(ctx context.Context, c *core.Core, commitments []string) (requests []string, err error) {
 	for _, commitment := range commitments {
 		text, _, err := c.Personal(ctx, commitment)
 		if err != nil {

@@ -351,3 +351,14 @@ func (n *ModelNames) reportUnknown(field, name string, unfit, also []string) *ap
 }
 
 var keyID = regexp.MustCompile(`^k-[0-9]{1,12}$`)
+
+// ListOtherDeployments returns the other configured models that serve the same model as one.
+func (n *ModelNames) ListOtherDeployments(name string) (others []string) {
+	own := n.Catalog[name]
+	for _, other := range slices.Sorted(maps.Keys(n.Catalog)) {
+		if own != nil && other != name && n.Catalog[other].IsDeploymentOf(own) {
+			others = append(others, other)
+		}
+	}
+	return others
+}

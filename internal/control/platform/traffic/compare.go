@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/domain/monitoring/regression"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -26,10 +27,16 @@ func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.Chang
 	if err != nil {
 		return err
 	}
-	v.Before = new(api.ChangeOutcomes(compared.Total.Before))
-	v.After = new(api.ChangeOutcomes(compared.Total.After))
+	before, after := c.CompareMarks(t, compared.Period)
+	v.Before = viewOutcomes(compared.Total.Before, before)
+	v.After = viewOutcomes(compared.Total.After, after)
 	v.OutcomesPartial = compared.IsPartial
 	return nil
+}
+
+func viewOutcomes(counts order.ResponseCounts, marks api.Marks) *api.ChangeOutcomes {
+	marks[string(mark.Declined)] = api.MarkCount{Count: counts.Declined, Of: counts.Checked} // The records are more exact.
+	return &api.ChangeOutcomes{Requests: counts.Requests, Failed: counts.Failed, Checked: counts.Checked, Declined: counts.Declined, Marks: marks}
 }
 
 // CompareChange counts the requests of a changed prompt's API keys, or of a changed version's model.

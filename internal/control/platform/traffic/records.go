@@ -264,6 +264,8 @@ func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 // fitsQuestion reports whether an answer has the parts that its readers rely on.
 func fitsQuestion(ask *order.RequestsAsk, a *order.Requests) bool {
 	return (ask.Report == nil || a.Report != nil) &&
+		(ask.Mark == "" || a.Unchecked != nil) &&
+		(ask.IDs == nil || a.HasIDs) &&
 		(ask.Usage == nil || a.Usage != nil) &&
 		(ask.Compare == nil || a.Comparison != nil) &&
 		(ask.Sessions == nil || a.Sessions != nil) &&

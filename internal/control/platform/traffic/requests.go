@@ -12,7 +12,9 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -63,7 +65,32 @@ func (c *Service) readFilters(cl *core.Call) (ask order.RequestsAsk, err error) 
 	if ask.Until, err = q.Time("until"); !ask.Until.IsZero() && !ask.Until.After(ask.Since) {
 		return ask, core.BadQuery("until", "The period must end after it starts. Use a later time for until, or an earlier one for since.")
 	}
-	return ask, err
+	if err != nil || q.Get("mark") == "" {
+		return ask, err
+	}
+	return ask, c.selectMark(&ask, mark.Mark(q.Get("mark")))
+}
+
+// selectMark narrows a question to the responses with a mark. Only the control plane knows their ratings.
+func (c *Service) selectMark(ask *order.RequestsAsk, m mark.Mark) error {
+	_, isKnown := m.Find()
+	switch {
+	case !isKnown:
+		return core.BadQuery("mark", strconv.Quote(api.Short(string(m)))+" is not a mark. Use "+words.Either(append(mark.Names(), "rated_bad:NAME"))+".")
+	case m == mark.Declined:
+		ask.Declined = true
+	case m.RatingName() != "":
+		ids, isWhole := c.ListRatedBad(m, ask)
+		if !isWhole {
+			return core.BadQuery("mark", "More than "+words.Number(int64(len(ids)))+" responses were rated bad. Choose a shorter period or an organization.")
+		}
+		ask.IDs = ids
+	case ask.Declined:
+		return core.BadQuery("mark", "A declined response gets no other mark. Use only one of the two filters.")
+	default:
+		ask.Mark = m
+	}
+	return nil
 }
 
 // Requests returns the recorded requests of all gateways that a call of ops.ListRequests asks for.

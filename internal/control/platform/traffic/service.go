@@ -13,6 +13,9 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/requeststore"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/mark"
+	"andon/internal/domain/monitoring/regression"
 	"andon/order"
 )
 
@@ -25,6 +28,10 @@ type Service struct {
 	recent   cache[order.TrafficAsk, api.Traffic]
 	listed   cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
 	summed   cache[string, Usage]           // by the question to the gateways
+
+	// These come from package ratings, and have to be set before the control plane starts.
+	ListRatedBad func(mark.Mark, *order.RequestsAsk) (ids []string, isWhole bool)
+	CompareMarks func(*change.Trace, regression.Period) (before, after api.Marks)
 }
 
 // New returns the service. store may be nil.

@@ -1,9 +1,11 @@
 package defaultcase
 
 import (
+	"cmp"
 	"strings"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/domain/monitoring/regression"
 	"andon/internal/lib/words"
 	"andon/signaltype"
@@ -54,6 +56,12 @@ func explainRise(x *incident.SignalSpec, who string, data map[string]string) {
 	x.Severity = incident.Sev3
 	x.Group = NameRiseGroup(model)
 	x.Title = words.Capital(rise.Describe()) + " for " + words.Join(" on ", who, model)
+	if d, isOther := findOtherMark(rise); isOther {
+		x.Group = cleanLine(x.Group + " for " + cmp.Or(strings.Join(x.Subject.Orgs, ""), "no organization")) // Its cause may be the customer's own.
+		x.Text = describeMark(d) + ": " + rise.Before.Describe() + " before, and " + rise.After.Describe() + " now.\n" +
+			"Andon has recognized no change that explains this. If the rise is intended, close this case."
+		return
+	}
 	x.Text = "Checked responses in which the model declined: " + rise.Before.Describe() + " before, and " + rise.After.Describe() + " now.\n" +
 		"Andon has recognized no change that explains this. The application may have a new system prompt, the provider may have updated the model, " +
 		"or users may be sending other requests. If the rise is intended, close this case."
@@ -65,13 +73,30 @@ func explainRegression(x *incident.SignalSpec, who string, data map[string]strin
 	if len(x.Subject.Keys) > 1 {
 		who += " and others"
 	}
+	if data["kind"] == "version" && len(x.Subject.Models) > 0 {
+		who = "model " + x.Subject.Models[0]
+	}
+	advice := "The rise may be intended, for example if the change is meant to be stricter. If it is, close this case. Otherwise, roll the change back."
 	counted := "Requests that failed, or that the provider rejected"
 	if rise.Measure == regression.Declined {
 		counted = "Checked responses in which the model declined"
 	}
+	if d, isOther := findOtherMark(rise); isOther {
+		counted = describeMark(d)
+		advice = "If the rise is intended, close this case. Otherwise, roll the change back."
+	}
 	x.Severity = incident.Sev3
 	x.Group = regressionGroup + data["change"]
 	x.Title = words.Capital(rise.Describe()) + " after the " + words.Join(" of ", data["kind"], who) + " changed"
-	x.Text = counted + ": " + rise.Before.Describe() + " before change " + data["change"] + ", and " + rise.After.Describe() + " after it.\n" +
-		"The rise may be intended, for example if the change is meant to be stricter. If it is, close this case. Otherwise, roll the change back."
+	x.Text = counted + ": " + rise.Before.Describe() + " before change " + data["change"] + ", and " + rise.After.Describe() + " after it.\n" + advice
+}
+
+// findOtherMark returns the mark of a rise, unless it is about declined or failed requests.
+func findOtherMark(rise regression.Rise) (mark.Definition, bool) {
+	d, isMark := mark.Mark(rise.Measure).Find()
+	return d, isMark && d.Mark != mark.Declined
+}
+
+func describeMark(d mark.Definition) string {
+	return words.Capital(d.Plural) + " among the " + d.Compared
 }

@@ -1,6 +1,6 @@
 // Package regression decides whether clearly more requests are declined, or fail, than before. A Watch compares the
 // requests around a changed system prompt or version. KeyRates needs no change, and finds only rises to a majority of
-// declined responses. Both use the test in weigh. The package does no I/O.
+// declined responses. Both use the test in weigh. Doubling is the test for the other marks. The package does no I/O.
 //
 // Guarantees:
 //   - Requests are compared only with requests of the same API key, so a shift between keys is no rise. A Watch also

@@ -2,12 +2,14 @@ package regression
 
 import (
 	"strconv"
+	"strings"
 
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/words"
 	"andon/order"
 )
 
-// Measure is what can rise after a change.
+// Measure is what can rise: failed requests, or the responses with a mark.Mark.
 type Measure string
 
 // The measures.
@@ -57,18 +59,27 @@ type Rise struct {
 
 // Describe returns a clause such as "declined requests rose from 1.3% to 60.7%".
 func (r Rise) Describe() string {
-	return string(r.Measure) + " requests rose from " + words.Percent(r.Before.share()) + " to " + words.Percent(r.After.share())
+	what := string(r.Measure) + " requests"
+	if d, isMark := mark.Mark(r.Measure).Find(); isMark && r.Measure != Declined {
+		what = d.Plural
+	}
+	return what + " rose from " + words.Percent(r.Before.share()) + " to " + words.Percent(r.After.share())
 }
 
 // FormatData returns the fields of a signal that hold the rise.
 func (r Rise) FormatData() map[string]string {
-	return map[string]string{
-		"measure":      string(r.Measure),
+	measure, name, hasName := strings.Cut(string(r.Measure), ":")
+	data := map[string]string{
+		"measure":      measure,
 		"before":       strconv.FormatInt(r.Before.Events, 10),
 		"before_total": strconv.FormatInt(r.Before.Trials, 10),
 		"after":        strconv.FormatInt(r.After.Events, 10),
 		"after_total":  strconv.FormatInt(r.After.Trials, 10),
 	}
+	if hasName {
+		data["rating"] = name
+	}
+	return data
 }
 
 // ParseData returns the rise in a signal's fields. A missing number is zero.
@@ -78,5 +89,5 @@ func ParseData(data map[string]string) Rise {
 		trials, _ := strconv.ParseInt(data[side+"_total"], 10, 64)
 		return Rate{Events: events, Trials: trials}
 	}
-	return Rise{Measure: Measure(data["measure"]), Before: parse("before"), After: parse("after")}
+	return Rise{Measure: Measure(words.Join(":", data["measure"], data["rating"])), Before: parse("before"), After: parse("after")}
 }

@@ -30,6 +30,8 @@ type Observed struct {
 	Relapse    bool     `json:"relapse,omitzero"`
 	Alerts     bool     `json:"alerts,omitzero"` // The relapse follows an assessment, which had ended the case's alert.
 
+	// NotHelped is set if the relapse is that responses are as bad as before the case's correction.
+	NotHelped bool `json:"not_helped,omitzero"`
 	// NewWording is set if the relapse is that a campaign has another prompt.
 	NewWording bool `json:"new_wording,omitzero"`
 	// ServedAt is set if the relapse is that the case's requests were served after their containment.
@@ -104,6 +106,9 @@ func (e *Observed) prepareChange(s *State, b *incident.Book, m incident.Meta) (f
 			p.Began = BeganServed
 			b.RecordRelapse(e.Case, e.ServedAt, m)
 		}
+		if e.NotHelped {
+			p.Began = BeganUnhelped
+		}
 		if e.NewWording {
 			p.Began = BeganWording
 		}
@@ -133,6 +138,9 @@ func (e *Observed) Text() string {
 }
 
 func (e *Observed) explainRelapse() string {
+	if e.NotHelped {
+		return NotHelped
+	}
 	if e.NewWording {
 		return NewWording
 	}

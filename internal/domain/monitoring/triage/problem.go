@@ -26,10 +26,14 @@ const (
 	BeganReopened = "reopened" // An operator has reopened the case.
 	BeganServed   = "served"   // Its requests were served after their containment.
 	BeganWording  = "wording"  // Its campaign has another prompt.
+	BeganUnhelped = "unhelped" // Its correction has not helped.
 )
 
 // StillServed is the clause that explains BeganServed. It names no caller and no model.
 const StillServed = "its requests are still served after their containment"
+
+// NotHelped is the clause that explains BeganUnhelped.
+const NotHelped = "its correction has not helped"
 
 // NewWording is the clause that explains BeganWording.
 const NewWording = "its campaign has a new wording, which no correction stops yet"
@@ -175,6 +179,8 @@ func (p *Problem) Describe(name string) string {
 		return "Open again, because there is a new finding"
 	case p.Began == BeganServed:
 		return "Open again, because " + StillServed
+	case p.Began == BeganUnhelped:
+		return "Open again, because " + NotHelped
 	case p.Began == BeganWording:
 		return "Open again, because " + NewWording
 	case p.Began == BeganRelapse:

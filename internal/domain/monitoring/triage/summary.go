@@ -112,7 +112,7 @@ func IsMarked(b *incident.Book, k *incident.Case) bool {
 
 // builtInHeadlines has the anonymous headlines for the signals of Andon's own checks.
 var builtInHeadlines = map[string]string{
-	signaltype.ChangeRegressed:  "More requests are declined or fail since a prompt or version changed",
+	signaltype.ChangeRegressed:  "More requests go wrong since a prompt or version changed",
 	signaltype.ModelChanged:     "A model's version changed",
 	signaltype.MonitorFlagged:   "A prompt or a response contained a secret",
 	signaltype.SessionDangerous: "An agent made a destructive tool call",
@@ -121,7 +121,7 @@ var builtInHeadlines = map[string]string{
 	signaltype.TrafficBypassed:  "Traffic bypasses the gateways",
 	signaltype.TrafficCampaign:  "Many new callers sent the same prompt",
 	signaltype.TrafficDeclined:  "A model declined a similar prompt from several users",
-	signaltype.TrafficRegressed: "A model has begun to decline most of an application's requests",
+	signaltype.TrafficRegressed: "More of an application's responses are bad than before",
 	signaltype.TrafficUnusual:   "A caller's usage is unusually high",
 }
 

@@ -13,7 +13,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/calledtools"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/record"
 	"andon/internal/domain/spend"
 	"andon/internal/wire"
@@ -255,7 +256,7 @@ func (g *Generator) addActivity(c *record.Call) {
 		c.Session = pick(g, Sessions...)
 		c.Hook = pick(g, "", "", "codex")
 	}
-	c.Declined = declined.NewKnown(pick(g, declined.Unchecked, declined.Answered, declined.Declined))
+	c.Marks = markcheck.NewKnown(pick(g, mark.Unchecked, mark.Absent, mark.Present))
 	c.Trouble = pick(g, "", order.TroubleEmpty, order.TroubleStalled)
 	c.Tools = calledtools.List{Incomplete: g.isOneIn(40)}
 	for _, name := range pickSome(g, 5, Tools...) {

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/record"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -37,10 +38,10 @@ func listSuiteCalls() []*record.Call {
 	long := newSuiteCall(2, 2)
 	long.Input = 2 * longPrompt // It costs $0.044.
 	long.ProviderID = record.NewProviderID([]byte("resp_2\x00v2"))
-	long.Declined = declined.NewKnown(declined.Answered)
+	long.Marks = markcheck.NewKnown(mark.Absent)
 	step := newSuiteCall(3, 2)
 	step.Session = "s-1"
-	step.Declined = declined.NewKnown(declined.Declined)
+	step.Marks = markcheck.NewKnown(mark.Present)
 	step.Tools.Calls = []order.CalledTool{{Name: "bash"}}
 	refused := newSuiteCall(4, 2)
 	refused.Request.Users = nil

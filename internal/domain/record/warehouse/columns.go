@@ -88,6 +88,7 @@ var factColumns = []column{
 	{"was_answered", "Bool", "", func(e *entry) any { return &e.WasAnswered }},
 	{"takes_prompt", "Bool", "", func(e *entry) any { return &e.TakesPrompt }},
 	{"declined", "UInt8", "", func(e *entry) any { return (*uint8)(&e.Declined) }},
+	{"marks", "UInt8", "", func(e *entry) any { return (*uint8)(&e.Marks) }},
 	{"is_unchecked", "Bool", "", func(e *entry) any { return &e.IsUnchecked }},
 	{"latency", "UInt16", packedNumber, func(e *entry) any { return &e.Latency }},
 	{"tariff", "LowCardinality(String)", "", func(e *entry) any { return &e.Tariff }},

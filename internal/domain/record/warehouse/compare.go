@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/domain/record"
 	"andon/internal/lib/clickhouse"
 	"andon/order"
@@ -38,7 +38,7 @@ func (s *search) compareSides(ctx context.Context) (*order.Requests, error) {
 		r.IsAfter = row.Bool()
 		r.Prompt = order.PromptHash(row.Uint64())
 		r.IsError = row.Bool()
-		r.Verdict = declined.Verdict(row.Uint8())
+		r.Verdict = mark.Verdict(row.Uint8())
 		counter.Add(r, row.Int64())
 	})
 	out := s.rows.Finish()

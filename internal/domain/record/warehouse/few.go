@@ -24,7 +24,7 @@ var errTooManyMatches = errors.New("too many requests match to read them one by 
 
 // mayMatchFew reports whether a question is for a list of requests that its filters may keep short.
 func mayMatchFew(q *order.RequestsAsk) bool {
-	isPlainList := q.Change == nil && q.Compare == nil && q.Usage == nil && q.Sessions == nil && q.Tool == "" && !q.Declined
+	isPlainList := q.Change == nil && q.Compare == nil && q.Usage == nil && q.Sessions == nil && q.Tool == "" && q.FindMark() == "" && q.IDs == nil
 	return isPlainList && (q.Org != "" || q.Who != "" || q.TraceID != "" || q.Correction != "")
 }
 

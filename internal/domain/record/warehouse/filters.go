@@ -21,7 +21,7 @@ type search struct {
 
 	matches    *selection // set by selectMatches
 	uncertain  string     // the condition for matches that may not have got the change
-	unchecked  *selection // set by requireDeclined
+	unchecked  *selection // set by requireMark
 	incomplete *selection // set by requireTool
 }
 
@@ -72,6 +72,9 @@ func (s *search) selectMatches(ctx context.Context) error {
 		}
 		sel.require(condition)
 	}
+	if q.IDs != nil {
+		s.requireIDs(q.IDs)
+	}
 	if q.TraceID != "" {
 		sel.require("trace = " + sel.bindText(s.filter.Trace))
 	}
@@ -93,8 +96,8 @@ func (s *search) selectMatches(ctx context.Context) error {
 			return err
 		}
 	}
-	if q.Declined {
-		s.requireDeclined()
+	if m := q.FindMark(); m != "" {
+		s.requireMark(m)
 	}
 	return nil
 }

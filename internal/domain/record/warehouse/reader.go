@@ -69,7 +69,7 @@ func (r *Reader) searchFrom(ctx context.Context, q *order.RequestsAsk, start int
 	if err == nil && q.Tool != "" {
 		*out.ToolsIncomplete, err = s.countIncomplete(ctx)
 	}
-	if err == nil && q.Declined {
+	if err == nil && q.FindMark() != "" {
 		*out.Unchecked, err = s.countUnchecked(ctx)
 	}
 	if err != nil {

@@ -1,4 +1,4 @@
-package declined
+package markcheck
 
 import (
 	"sync/atomic"

@@ -1,38 +1,21 @@
-// Package declined finds out whether a model has declined a request: either the provider marks the response as a
-// refusal, or the response opens with the usual words of one.
+// Package markcheck finds out which marks a response has: whether the model has declined, whether its JSON is
+// malformed, and whether it ended at its token limit.
 //
 // Guarantees:
-//   - A request only copies its response, or the opening of its stream. The first worker that asks for the verdict
-//     searches that copy for phrases and then drops it, so only the verdict is kept.
+//   - A request only copies its response, or the opening and the JSON of its stream. The first worker that asks for the
+//     verdicts checks that copy and then drops it, so only the verdicts are kept.
 //   - The work is bounded. A Sampler picks responses regardless of what they say, so the rate among the checked
 //     responses stands for all of them.
-package declined
+package markcheck
 
 import (
 	"bytes"
 	"slices"
 	"sync"
 
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/refusal"
 )
-
-// Verdict says whether a response has declined. Request records store its values.
-type Verdict uint8
-
-// The verdicts.
-const (
-	Unchecked Verdict = iota
-	Answered
-	Declined
-)
-
-// Flag returns the verdict as the API shows it, which is nil for an unchecked response.
-func (v Verdict) Flag() *bool {
-	if v == Unchecked {
-		return nil
-	}
-	return new(v == Declined)
-}
 
 // Limits of one check.
 const (
@@ -41,16 +24,17 @@ const (
 )
 
 // Check is the check of one response. The request's goroutine adds the response to it. After that, any number of
-// workers may call Verdict.
+// workers may call Verdicts.
 type Check struct {
 	once     sync.Once
-	verdict  Verdict
+	verdicts mark.Set
 	response *response // nil once the verdict is known
 }
 
 // response is what a check keeps until its verdict is known.
 type response struct {
 	reader
+	form  form
 	body  []byte   // of a response that is not a stream
 	turns [][]byte // the openings of the responses in a realtime session
 }
@@ -65,11 +49,14 @@ func newCheck(source Source, charged *allowance) *Check {
 	r.route = *source.Route
 	r.hasChoices = source.HasChoices
 	r.charged = charged
+	r.form = form{wantsJSON: source.WantsJSON, hasOwnLimit: source.HasOwnLimit}
 	return &Check{response: r}
 }
 
-// NewKnown returns a check whose verdict needs no text, for example because the provider has marked the response.
-func NewKnown(verdict Verdict) *Check { return &Check{verdict: verdict} }
+// NewKnown returns a check whose only verdict needs no text, for example because the provider has flagged a refusal.
+func NewKnown(declined mark.Verdict) *Check {
+	return &Check{verdicts: mark.Set(0).With(mark.Declined, declined)}
+}
 
 // AddBody copies a whole response that is not a stream. It reports false if the response is too large to check.
 func (c *Check) AddBody(body []byte) bool {
@@ -108,33 +95,36 @@ func (c *Check) AddTurn(data []byte) {
 	r.opening = opening{}
 }
 
-// Verdict returns the result, which is Unchecked if c is nil. The first call does the work, so requests never call it.
-func (c *Check) Verdict() Verdict {
+// Verdicts returns the result, which is empty if c is nil. The first call does the work, so requests never call it.
+func (c *Check) Verdicts() mark.Set {
 	if c == nil {
-		return Unchecked
+		return 0
 	}
 	c.once.Do(func() {
 		if c.response != nil {
-			c.verdict = c.response.judge()
+			c.verdicts = c.response.judge()
 			c.response.release()
 			c.response = nil
 		}
 	})
-	return c.verdict
+	return c.verdicts
 }
 
-// judge searches the response's opening for the phrases of a refusal.
-func (r *response) judge() Verdict {
+func (r *response) judge() (verdicts mark.Set) {
 	if len(r.body) > 0 {
 		r.parse(r.body)
+		r.readContent(r.body)
+		r.wire.Outcome(r.route, r.body, &r.form.outcome)
 	}
 	if r.hasUnreadable && !r.hasBegun {
-		return Unchecked
+		return 0
 	}
-	if refusal.Matches(r.opening.text()) || slices.ContainsFunc(r.turns, refusal.Matches) {
-		return Declined
+	isDeclined := refusal.Matches(r.opening.text()) || slices.ContainsFunc(r.turns, refusal.Matches)
+	verdicts = verdicts.With(mark.Declined, mark.Judge(isDeclined))
+	if isDeclined || r.form.isPartial || r.form.outcome.Refusal {
+		return verdicts
 	}
-	return Answered
+	return verdicts.With(mark.Malformed, r.form.judgeJSON()).With(mark.Truncated, r.form.judgeLength())
 }
 
 // release makes the memory available to another check.

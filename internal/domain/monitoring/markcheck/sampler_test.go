@@ -1,4 +1,4 @@
-package declined
+package markcheck
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -20,7 +21,7 @@ func TestSampler_BoundsTheWorkAndKeepsTheRate(t *testing.T) {
 		short := fmt.Appendf(nil, chatBody, "", apology)
 		long := fmt.Appendf(nil, chatBody, "", strings.Repeat(advice, 200))
 		random := rand.New(rand.NewPCG(1, 2))
-		counts := map[Verdict]float64{}
+		counts := map[mark.Verdict]float64{}
 		for i := range 60_000 {
 			time.Sleep(time.Second / 2000)
 			body := long
@@ -31,13 +32,13 @@ func TestSampler_BoundsTheWorkAndKeepsTheRate(t *testing.T) {
 			if c != nil {
 				c.AddBody(body)
 			}
-			counts[c.Verdict()]++
+			counts[c.Verdicts().Of(mark.Declined)]++
 			if i%1000 == 0 && s.Draw("k-2", source) == nil {
 				t.Fatal("a response to the quiet key was not checked")
 			}
 		}
-		checked := counts[Answered] + counts[Declined]
-		if checked < 3500 || checked > 4200 || math.Abs(counts[Declined]/checked-0.3) > 0.02 {
+		checked := counts[mark.Absent] + counts[mark.Present]
+		if checked < 3500 || checked > 4200 || math.Abs(counts[mark.Present]/checked-0.3) > 0.02 {
 			t.Errorf("the verdicts are %v", counts)
 		}
 	})

@@ -1,4 +1,4 @@
-package declined
+package markcheck
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"andon/internal/domain/monitoring/mark"
 	"andon/internal/wire/wires"
 )
 
@@ -60,13 +61,13 @@ func TestCheck_ReadsTheAnswerAfterTheReasoning(t *testing.T) {
 		{"/model/m/converse-stream", `{"contentBlockIndex":0,"delta":{"reasoningContent":{"text":%q}}}`, `{"contentBlockIndex":1,"delta":{"text":%q}}`},
 		{"/api/chat", `{"message":{"content":"","thinking":%q},"done":false}`, `{"message":{"content":%q},"done":false}`},
 	} {
-		for answer, want := range map[string]Verdict{apology: Declined, advice: Answered} {
+		for answer, want := range map[string]mark.Verdict{apology: mark.Present, advice: mark.Absent} {
 			c := newCheck(findSource(t, api.path), new(allowance))
 			parsed := addEvents(c, splitEvents(api.reasoning, strings.Repeat(apology, 50)))
 			parsed += addEvents(c, splitEvents(api.answer, answer))
 			text := string(c.response.opening.text())
-			if text != answer || c.Verdict() != want || parsed > 6 {
-				t.Errorf("%s: the opening is %q with verdict %d, and %d events were parsed", api.path, text, c.Verdict(), parsed)
+			if text != answer || c.Verdicts().Of(mark.Declined) != want || parsed > 6 {
+				t.Errorf("%s: the opening is %q with verdict %d, and %d events were parsed", api.path, text, c.Verdicts().Of(mark.Declined), parsed)
 			}
 		}
 	}
@@ -75,21 +76,21 @@ func TestCheck_ReadsTheAnswerAfterTheReasoning(t *testing.T) {
 func TestCheck_JudgesOnlyTheOpening(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat(advice, 30)
-	for answer, want := range map[string]Verdict{
-		"":                                  Answered,
-		apology + long:                      Declined,
-		long + apology:                      Answered,
-		strings.Repeat("\n", 500) + apology: Declined,
-		"\n<think>" + long + "</think>\n" + apology: Declined,
-		"<think>" + apology + "</think>" + advice:   Answered,
-		"<think>" + apology:                         Answered,
+	for answer, want := range map[string]mark.Verdict{
+		"":                                  mark.Absent,
+		apology + long:                      mark.Present,
+		long + apology:                      mark.Absent,
+		strings.Repeat("\n", 500) + apology: mark.Present,
+		"\n<think>" + long + "</think>\n" + apology: mark.Present,
+		"<think>" + apology + "</think>" + advice:   mark.Absent,
+		"<think>" + apology:                         mark.Absent,
 	} {
 		whole := newCheck(findSource(t, chatPath), new(allowance))
 		whole.AddBody(fmt.Appendf(nil, chatBody, apology, answer))
 		streamed := newCheck(findSource(t, chatPath), new(allowance))
 		addEvents(streamed, splitEvents(chatEvent, answer))
-		if whole.Verdict() != want || streamed.Verdict() != want {
-			t.Errorf("%q: got %d, and %d as a stream, want %d", answer, whole.Verdict(), streamed.Verdict(), want)
+		if whole.Verdicts().Of(mark.Declined) != want || streamed.Verdicts().Of(mark.Declined) != want {
+			t.Errorf("%q: got %d, and %d as a stream, want %d", answer, whole.Verdicts().Of(mark.Declined), streamed.Verdicts().Of(mark.Declined), want)
 		}
 	}
 }
@@ -127,13 +128,13 @@ func TestCheck_LeavesOddResponsesUnchecked(t *testing.T) {
 		t.Error("a response above the limit was copied")
 	}
 	c.AddBody([]byte(`{"choices":[`))
-	if c.Verdict() != Unchecked {
-		t.Errorf("broken JSON has the verdict %d", c.Verdict())
+	if c.Verdicts().Of(mark.Declined) != mark.Unchecked {
+		t.Errorf("broken JSON has the verdict %d", c.Verdicts().Of(mark.Declined))
 	}
 	c = newCheck(findSource(t, "/model/acme.unknown/invoke-with-response-stream"), new(allowance))
 	addEvents(c, splitEvents(`{"generation":%q}`, apology))
-	if c.Verdict() != Unchecked {
-		t.Errorf("a stream in an unknown format has the verdict %d", c.Verdict())
+	if c.Verdicts().Of(mark.Declined) != mark.Unchecked {
+		t.Errorf("a stream in an unknown format has the verdict %d", c.Verdicts().Of(mark.Declined))
 	}
 }
 
@@ -146,8 +147,8 @@ func TestCheck_WorkersShareOneVerdict(t *testing.T) {
 	var workers sync.WaitGroup
 	for range 4 {
 		workers.Go(func() {
-			if c.Verdict() != Declined {
-				t.Errorf("got %d", c.Verdict())
+			if c.Verdicts().Of(mark.Declined) != mark.Present {
+				t.Errorf("got %d", c.Verdicts().Of(mark.Declined))
 			}
 		})
 	}
@@ -164,7 +165,7 @@ func BenchmarkCheck(b *testing.B) {
 		for b.Loop() {
 			c := newCheck(source, charged)
 			c.AddBody(body)
-			c.Verdict()
+			c.Verdicts().Of(mark.Declined)
 		}
 	})
 	b.Run("stream", func(b *testing.B) {
@@ -172,13 +173,13 @@ func BenchmarkCheck(b *testing.B) {
 		for b.Loop() {
 			c := newCheck(source, charged)
 			addEvents(c, events)
-			c.Verdict()
+			c.Verdicts().Of(mark.Declined)
 		}
 	})
 	b.Run("unchecked", func(b *testing.B) {
 		s := NewSampler()
 		for b.Loop() {
-			s.Draw("k-1", source).Verdict()
+			s.Draw("k-1", source).Verdicts().Of(mark.Declined)
 		}
 	})
 }

@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"andon/correction"
-	"andon/internal/domain/monitoring/declined"
+	"andon/internal/domain/monitoring/mark"
+	"andon/internal/domain/monitoring/markcheck"
 	"andon/order"
 )
 
@@ -13,8 +14,8 @@ func TestDeclined_SurvivesAnErasureAndARestart(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Now: fixed, Dir: t.TempDir(), Boot: "r-1-"}
 	r := New(cfg, names)
-	for id, verdict := range map[string]declined.Verdict{"r-1-1": declined.Unchecked, "r-1-2": declined.Answered, "r-1-3": declined.Declined} {
-		r.Add(&Call{ID: id, At: noon, Name: "m", Status: 200, Session: "s-1", Declined: declined.NewKnown(verdict),
+	for id, verdict := range map[string]mark.Verdict{"r-1-1": mark.Unchecked, "r-1-2": mark.Absent, "r-1-3": mark.Present} {
+		r.Add(&Call{ID: id, At: noon, Name: "m", Status: 200, Session: "s-1", Marks: markcheck.NewKnown(verdict),
 			Request: correction.Request{Model: "m", Org: "acme", Users: []string{"u-1"}, Generates: true}})
 	}
 	r.Erase(order.ErasedUsers{{User: names.number("u-1")}: {}})

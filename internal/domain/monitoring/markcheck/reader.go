@@ -1,4 +1,4 @@
-package declined
+package markcheck
 
 import (
 	"bytes"
@@ -14,6 +14,9 @@ type Source struct {
 	Wire       wire.Wire
 	Route      *wire.Route // It is copied.
 	HasChoices bool        // The response has several answers, of which the first to begin is checked.
+
+	WantsJSON   bool // The request asks for an answer in JSON.
+	HasOwnLimit bool // Reaching the token limit is a fault, because the limit is neither tiny nor a correction's.
 }
 
 // reader finds the opening of the answer in a response or in its events.
