@@ -88,7 +88,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	})
 	s.expectOnlyTheFix()
 
-	s.mustRun("andon lift c-2 --reason 'too early'")
+	s.mustRun("andon lift c-2 --reason 'too early' --yes")
 	s.expectStopped()
 }
 

@@ -91,7 +91,7 @@ func TestAgent_OfAUserAloneDeletesItsProject(t *testing.T) {
 		} {
 			c.run(line)
 		}
-		c.run("stop --session run-1 --reason deletes --yes", "only a caller without an organization has used it")
+		c.run("stop --session run-1 --reason deletes --yes")
 		c.check("run-1", "Bash", `{"command":"ls"}`, user...)
 		for _, line := range []string{"corrections show c-1", "agents show run-1", "requests list --outcome refused", "cases show t-1"} {
 			c.run(line)

@@ -133,9 +133,9 @@ func TestCorrections_OnTheValuesOfTokensRaiseNoFalseDoubt(t *testing.T) {
 func TestCorrections_OnMistypedClientsAreDoubted(t *testing.T) {
 	runCompany(t, func(c *company) {
 		c.expect(200, nil)
-		c.run("block key=crop:chat --reason test --yes", `no API key with the ID "crop:chat"`)
+		c.run("block key=crop:chat --reason test --yes", `there is no API key "crop:chat"`)
 		c.run("block key=corp:chta --reason test --yes")
-		c.run("block key=corp:chat org=globex --reason test --yes", "belongs to organization")
+		c.run("block key=corp:chat org=globex --reason test --yes", "belongs to the organization")
 		time.Sleep(time.Minute)
 		c.run("corrections show c-2", "never seen a caller")
 		c.run("keys revoke corp:chat --reason test", "client of a token issuer", "andon block key=corp:chat")
