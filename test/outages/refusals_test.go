@@ -238,7 +238,7 @@ func TestRefusals_AnOverloadedGatewayPages(t *testing.T) {
 
 func TestRefusals_AMissingPricePages(t *testing.T) {
 	playGuarded(t, "", func(t *testing.T, w *world, _ *guard) {
-		w.run("limit --all --spend 500/1d --per key --reason budget")
+		w.run("limit --all --spend 500/1d --per key --reason budget --yes")
 		w.begin(30, chat("small"))()
 		awaitReports()
 		w.expectRefusingCase("Andon is refusing requests for small, because a spend limit lacks a price", words.Lift)

@@ -135,7 +135,7 @@ func (s *scenario) planSecondOutage(d dice, at time.Duration) {
 func (s *scenario) planOwnFault(d dice, at time.Duration) {
 	faults := []struct{ name, command string }{
 		{"a classifier is down", "filter %s --detector " + deadClassifier + " --direction input --reason abuse"},
-		{"a price is missing", "limit %s --spend 500/1d --per key --reason budget"},
+		{"a price is missing", "limit %s --spend 500/1d --per key --reason budget --yes"},
 	}
 	chosen := pickOne(d, faults...)
 	command := fmt.Sprintf(chosen.command, pickOne(d, "--all", mainModel))

@@ -99,7 +99,7 @@ func TestSnapshots_TwoFixesNeedNoEditOfTheConfiguration(t *testing.T) {
 			h.expectServed("acme", chat, "gpt-x", secondFix)
 		}
 		h.expectCommand(0, "restorations show rs-1", faultySnapshot+" stays stopped", firstFix+" stays stopped")
-		h.expectCommand(0, "incidents status i-1 resolved", "next: andon incidents close i-1 resolved --owner c-2=")
+		h.expectCommand(0, "incidents status i-1 resolved", "next: andon incidents close i-1 resolved --keep")
 		if output, _ := h.RunCommand("incidents", "close", "i-1", "resolved"); !strings.Contains(output, "owner") || strings.Contains(output, "lift") {
 			t.Errorf("closing should ask for the pin's owner, and not for its lift:\n%s", output)
 		}
