@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/mark"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -53,6 +54,12 @@ func (v *visit) showQuality() error {
 	d.Mark = cmp.Or(slicesx.Find(d.Columns, func(m mark.Definition) bool { return string(m.Mark) == query.Get("mark") }), d.findCommonest())
 	d.Chart = d.drawRates()
 	return v.show("quality", "models", "Quality", d)
+}
+
+// Command returns the command that shows the same table.
+func (d *qualityData) Command() string {
+	args := slicesx.Filter([]string{"models", "quality", d.Model, "--since", d.Period.Name}, func(arg string) bool { return arg != "" })
+	return words.Command(args...)
 }
 
 // findCommonest returns the mark that most responses have.
