@@ -52,7 +52,7 @@ func beginAbuse(t *testing.T, reply mockReply) *abuseSite {
 // reportLastRequest submits the public report form.
 func (a *abuseSite) reportLastRequest() {
 	report := encodeObject(jsonObject{
-		"topic":   "vulnerability",
+		"topic":   "misuse",
 		"model":   "chat-large",
 		"request": a.lastRequest,
 		"contact": "desk@acme.example",
@@ -153,7 +153,7 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	a.reportLastRequest()
 	w := a.openConsole()
 	w.reads("Public report")
-	w.click("Public report: vulnerability", "in 25% of the prompts")
+	w.click("Public report: misuse", "in 25% of the prompts")
 	w.click("Open incident", "in 25% of the prompts")
 	w.reads("Block these 5 users")
 	w.click("Block these 5 users", "Block 5 users of acme")
@@ -165,10 +165,11 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	w.reads("5 users of 1 customer sent 30 requests")
 	w.clickNextStep("Write notice", "We have blocked 5 of your users")
 	w.click("Send to 1 contact", "Next steps")
-	w.clickNextStep("Mark as contained", "while the filter stays")
+	w.clickNextStep("Mark as contained", "Resolve the incident")
 
 	a.keepBlockedUsersSending()
-	w.clickNextStep("Restore access", "Corrections to lift")
+	w.open("/corrections/c-1/restore") // Andon does not suggest letting attackers back in.
+	w.reads("Corrections to lift")
 	for stage := 1; stage <= 3; stage++ {
 		w.fill(fmt.Sprint("#soak-", stage), "2s")
 		w.fill(fmt.Sprint("#samples-", stage), "1")

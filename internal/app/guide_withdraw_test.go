@@ -132,7 +132,7 @@ func TestGuide_WithdrawAModelInTheConsole(t *testing.T) {
 	w.click("Start restoration", "Continue with incident")
 	w.click("Continue with incident", "Next steps")
 	w.clickNextStep("Resolve", "Resolved")
-	w.clickNextStep("Close incident", "Owner of the corrections")
+	w.clickNextStep("Close incident", "Keep the remaining corrections")
 	w.click("Close incident", "Closed")
 	s.expectOnlyTheFix()
 	w.finish(25)

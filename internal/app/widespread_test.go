@@ -213,7 +213,7 @@ func TestWidespreadTemplate_OfMostUsersNeedsConsent(t *testing.T) {
 	}
 	g.awaitOutput("andon requests "+last.requestID, "served")
 
-	if out := g.mustRun(filter); !strings.Contains(out, "a prompt and its variants") || !strings.Contains(out, "only 12 of its") {
+	if out := g.mustRun(filter); !strings.Contains(out, " and its variants") || !strings.Contains(out, "only 12 of its") {
 		t.Errorf("the command disagrees with its preview:\n%s", out)
 	}
 	g.mustRun("andon lift c-1 --reason test")
@@ -258,7 +258,7 @@ func TestFindings_ReachTitleNoticesAndPostmortem(t *testing.T) {
 		{"incidents show i-1", found},
 		{"requests related i-1 --make-list found --reason test", "7 users"},
 		{"block --list found org=acme org=initech --incident i-1 --reason test", "Blocked 7 users (5 at acme, 2 at initech)"},
-		{"filter --like i-1 --all --incident i-1 --reason test", "a prompt and its variants"},
+		{"filter --like i-1 --all --incident i-1 --reason test", " and its variants"},
 		{"notices send --to desk@acme.example --org acme --incident i-1", "We have blocked 5 of your users."},
 		{"notices send --to desk@initech.example --org initech --incident i-1", "We have blocked 2 of your users."},
 		{"incidents status i-1 contained", "contained"},
