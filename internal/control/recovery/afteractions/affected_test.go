@@ -17,11 +17,11 @@ func TestCompleteExposure_SaysHowExactItIs(t *testing.T) {
 	totals := []usage.Total{{Org: "acme", Served: 6}, {Org: "globex", Served: 20}, {Org: "initech", Requests: 3}}
 	killed := []api.MissingRecord{{Gateway: "gw-1", Kind: api.GapDeparted}}
 	for want, table := range map[string]usage.Result{
-		"26 requests from 2 organizations":              {Totals: totals, From: start, Until: end},
-		"at most 26 requests from 2 organizations": {Totals: totals, From: start.Add(-time.Minute), Until: end},
-		"at least 26 requests from 2 organizations":     {Totals: totals, From: start, Until: end, Gaps: killed},
-		"6 requests from 1 organization":                {Totals: totals[:1], From: start, Until: end},
-		"at least 6 requests from 1 organization":       {From: start, Until: end, CompleteSince: end},
+		"26 requests from 2 organizations":          {Totals: totals, From: start, Until: end},
+		"at most 26 requests from 2 organizations":  {Totals: totals, From: start.Add(-time.Minute), Until: end},
+		"at least 26 requests from 2 organizations": {Totals: totals, From: start, Until: end, Gaps: killed},
+		"6 requests from 1 organization":            {Totals: totals[:1], From: start, Until: end},
+		"at least 6 requests from 1 organization":   {From: start, Until: end, CompleteSince: end},
 	} {
 		whole := completeExposure(exact, &table, nil)
 		if got := draft.CountServed(whole.Sum([]string{"large"})); got != want {
