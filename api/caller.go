@@ -84,7 +84,7 @@ type PointList struct {
 // Key is a caller's key, without its hash.
 type Key struct {
 	ID         string    `json:"id"`
-	Secret     string    `json:"secret,omitempty"` // the secret; only in the answer that creates the key
+	Secret     string    `json:"secret,omitempty"` // the secret; only in the answer that creates or rotates the key
 	Org        string    `json:"org"`              // whose key it is
 	User       string    `json:"user,omitempty"`   // end user that the key belongs to
 	Tier       string    `json:"tier,omitempty"`
@@ -97,7 +97,17 @@ type Key struct {
 	RevokedAt  time.Time `json:"revoked_at,omitzero"` // when it was revoked
 	Revision   uint64    `json:"revision"`            // of the order with its last change
 
+	LastUsed       time.Time `json:"last_used,omitzero"`        // when its last request ended, at most about 20 seconds late; missing: Andon knows of none
+	RotatedAt      time.Time `json:"rotated_at,omitzero"`       // when its secrets last changed
+	OldSecretUntil time.Time `json:"old_secret_until,omitzero"` // after a rotation with an overlap: when the previous secret stops working
+
 	Effect *Effect `json:"effect,omitempty"` // on which gateways the last change is enforced; not in lists
+}
+
+// KeyRotation gives an API key a new secret.
+type KeyRotation struct {
+	Overlap correction.Duration `json:"overlap,omitzero"` // how long the old secret keeps working, at most 90d; default: it ends at once
+	Reason  string              `json:"reason,omitempty"`
 }
 
 type KeyList struct {

@@ -51,6 +51,8 @@ type Correction struct {
 	Unenforced   bool `json:"unenforced,omitzero"`    // no gateway can enforce any of it, for example because they are in observe mode
 	StatusVaries bool `json:"status_varies,omitzero"` // only of a single one: some refused callers get another HTTP status than usual, because of their API or a LiteLLM guardrail
 
+	Usage *LimitUsage `json:"usage,omitempty"` // of an active limit; in lists, only if its window is at least 10 seconds
+
 	Criteria      []RestorationCriterion `json:"criteria,omitempty"`      // conditions for lifting it, apart from those of the decision that applied it
 	NeedsCriteria bool                   `json:"needs_criteria,omitzero"` // the plan requires criteria before it is lifted or weakened, and none are recorded
 
@@ -411,6 +413,7 @@ type NewCorrection struct {
 	For           correction.Duration `json:"for,omitzero"`                        // instead of expires_at: how long from its start, such as 90s, 2h or 7d. The control plane counts this and the next three, so that the client's clock does not matter
 	StartIn       correction.Duration `json:"start_in,omitzero"`                   // instead of starts_at: how long from now
 	ReviewIn      correction.Duration `json:"review_in,omitzero"`                  // instead of review_by: how long from now
+	NoReminder    bool                `json:"no_reminder,omitzero"`                // it is standing policy, so Andon never asks whether it is still needed
 	AcknowledgeIn correction.Duration `json:"acknowledge_in,omitzero"`             // instead of params.acknowledge_by: how long from now
 	Reason        string              `json:"reason"`                              // why, for operators and the ledger
 	PublicReason  string              `json:"public_reason,omitempty"`             // why, for callers

@@ -25,6 +25,7 @@ const (
 	MistakeMatchesNobody = "matches_nobody"  // No caller can be in the scope.
 	MistakeRefusesMost   = "refuses_most"    // Most callers would be refused for a reason that the operator did not ask for.
 	MistakeLooserLimit   = "looser_limit"    // A stricter limit would keep the new one from having any effect.
+	MistakeBudgetUsed    = "budget_used"     // The callers have already used up a new budget.
 	MistakeSharedUser    = "shared_user"     // Several organizations have the user.
 	MistakeSharedSession = "shared_session"  // Several organizations have the agent session.
 	MistakeAliasNotMoved = "alias_not_moved" // The provider may still answer a pinned model's alias with a stopped version.
@@ -35,6 +36,7 @@ var consents = map[string]string{
 	MistakeMatchesNobody: "apply it anyway",
 	MistakeRefusesMost:   "apply it anyway",
 	MistakeLooserLimit:   "keep both limits",
+	MistakeBudgetUsed:    "refuse these callers until the month ends",
 	MistakeSharedUser:    "cover all of these organizations",
 	MistakeSharedSession: "cover all of these organizations",
 	MistakeAliasNotMoved: "lift the pin anyway",

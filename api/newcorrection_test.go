@@ -12,7 +12,7 @@ import (
 func TestNewCorrectionFrom_CopiesEveryWritableField(t *testing.T) {
 	t.Parallel()
 	c, err := correction.Parse([]byte(`{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},
-		"except":{"orgs":["acme"]},"mode":"shadow","share":0.5,"quiet":true,"starts_at":"2030-01-01T00:00:00Z",
+		"except":{"orgs":["acme"]},"mode":"shadow","share":0.5,"quiet":true,"no_reminder":true,"starts_at":"2030-01-01T00:00:00Z",
 		"review_by":"2030-01-02T00:00:00Z","expires_at":"2030-01-03T00:00:00Z","needs":["returned"]}`))
 	if err != nil {
 		t.Fatal(err)

@@ -1,5 +1,9 @@
 package api
 
+import (
+	"andon/correction"
+)
+
 // NoMatchYetText qualifies the verdict verified for people, who would otherwise read it as "it has stopped the harm".
 const NoMatchYetText = "no matching request yet"
 
@@ -8,6 +12,9 @@ const NoMatchYetText = "no matching request yet"
 func (c Correction) HasNoMatchYet() bool {
 	awaitsItsPrompt := c.Params.Filter.UsesFingerprint() && c.Assessment != nil && c.Assessment.Verdict == VerdictPending
 	if !c.CurrentStatus.Enforced() || !c.Assessment.IsVerified() && !awaitsItsPrompt {
+		return false
+	}
+	if c.Kind == correction.Rate && (c.Usage == nil || c.Usage.Used > 0) { // A limit's hits are only its refusals.
 		return false
 	}
 	if c.Params.Level == "L0" { // A freeze never acts on requests.

@@ -9,6 +9,8 @@ import (
 // Overview is the first thing that an operator needs to know: what is in force, what waits for
 // people, and who is on call. It has only what the reader may see.
 type Overview struct {
+	Budgets *BudgetSummary `json:"budgets,omitempty"` // missing: there are none
+
 	At          time.Time      `json:"at"`
 	Revision    uint64         `json:"revision"`               // revision that every gateway should enforce
 	Points      []Point        `json:"points"`                 // the gateways
@@ -65,7 +67,7 @@ type SharedDoubt struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,deprecation,version,no-gateway,crashing,overload,emergency,hooks,exception,leak,withheld,older-rules,unchecked-calls,spread-sessions"`
+	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,deprecation,version,no-gateway,crashing,overload,emergency,hooks,exception,leak,withheld,older-rules,unchecked-calls,spread-sessions,limit,limits"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

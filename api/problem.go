@@ -56,6 +56,8 @@ type Extend struct {
 	For       correction.Duration `json:"for,omitempty"`       // instead of expires_at: how long from now, such as 2h or 7d
 	ReviewBy  time.Time           `json:"review_by,omitzero"`  // when an operator looks at it again
 	ReviewIn  correction.Duration `json:"review_in,omitzero"`  // instead of review_by: how long from now
+
+	NoReminder bool `json:"no_reminder,omitzero"` // instead of review_by: the correction becomes standing policy
 }
 
 // Ratify ratifies a correction.

@@ -77,3 +77,8 @@ func (s CorrectionStatus) Enforced() bool {
 func (s CorrectionStatus) EnforcedOrSuspended() bool {
 	return s.Enforced() || s.Phase == PhaseSuspended
 }
+
+// IsShadow reports whether a correction only counts requests while it is active.
+func IsShadow(c *correction.Correction) bool {
+	return NewCorrectionStatus(c, "active", time.Time{}).Phase == PhaseShadow
+}

@@ -24,8 +24,9 @@ type UsageRow struct {
 	Outcomes     map[string]int64 `json:"outcomes,omitempty"` // number of requests by outcome
 	InputTokens  int64            `json:"input_tokens"`
 	OutputTokens int64            `json:"output_tokens"`
-	Cost         *float64         `json:"cost,omitempty"`    // US dollars at the current prices; missing: no request has a known cost
-	Unpriced     int64            `json:"unpriced,omitzero"` // requests that cost leaves out, because their price or token count is unknown
-	P50MS        int64            `json:"p50_ms,omitzero"`   // median duration of served requests, within about 5%; missing: none was served
-	P95MS        int64            `json:"p95_ms,omitzero"`   // 95th percentile of the same durations
+	Cost         *float64         `json:"cost,omitempty"`     // US dollars at the current prices; missing: no request has a known cost
+	Estimated    int64            `json:"estimated,omitzero"` // requests whose tokens and cost are estimates, because the provider reported no usage
+	Unpriced     int64            `json:"unpriced,omitzero"`  // requests that cost leaves out, because their price is unknown
+	P50MS        int64            `json:"p50_ms,omitzero"`    // median duration of served requests, within about 5%; missing: none was served
+	P95MS        int64            `json:"p95_ms,omitzero"`    // 95th percentile of the same durations
 }

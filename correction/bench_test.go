@@ -43,7 +43,7 @@ func benchScopedCorrections(rng *rand.Rand) []Correction {
 		c.Scope.Models = pick("model-%d", 20)
 		switch i % 10 {
 		case 0:
-			c.Kind, c.Params = Rate, Params{Metric: "requests", Limit: ptr(int64(100)), Window: Duration(time.Minute), Per: "user"}
+			c.Kind, c.Params = Rate, Params{Metric: "requests", Limit: ptr(int64(100)), Window: Window(time.Minute), Per: "user"}
 			c.Scope.Orgs = pick("org-%d", 500)
 		case 1:
 			c.Kind, c.Params = Capability, Params{Clamp: map[string]float64{"output_tokens": 1000}}

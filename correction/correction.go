@@ -201,6 +201,15 @@ type Correction struct {
 	// Counter is the ID of the earlier limit whose counts this one continues. The control plane sets it.
 	Counter string `json:"counter,omitempty"`
 
+	// Opening is what the callers of a budget had used before it. The control plane sets it.
+	Opening *Opening `json:"opening,omitzero"`
+
+	// NoReminder makes the correction standing policy, which gets no ReviewBy by default.
+	NoReminder bool `json:"no_reminder,omitzero"`
+
+	// HasDefaultReview says that no operator has chosen ReviewBy, so orders leave that out. The control plane sets it.
+	HasDefaultReview bool `json:"default_review,omitzero"`
+
 	// These two have no effect, but are part of the hashes of policies that releases up to 0.7 issued.
 	SubstituteTokens int64    `json:"substitute_tokens,omitzero"`
 	SubstituteStops  []string `json:"substitute_stops,omitempty"`
@@ -213,12 +222,12 @@ type Params struct {
 	Linked []string `json:"linked,omitempty"` // block: "org", or names of attributes, by which other accounts of the same subject are recognised
 
 	// rate
-	Metric   string   `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps | spend
-	Amount   string   `json:"amount,omitempty"`    // for spend, instead of limit: US dollars, such as "0.25"
-	Limit    *int64   `json:"limit,omitzero"`      // at least 1
-	Window   Duration `json:"window,omitzero"`     // 1s to 31d; not for concurrent
-	Per      string   `json:"per,omitempty"`       // user | org | key | ip | model | global; default global
-	OnExceed string   `json:"on_exceed,omitempty"` // reject (default) | queue
+	Metric   string `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps | spend
+	Amount   string `json:"amount,omitempty"`    // for spend, instead of limit: US dollars, such as "0.25"
+	Limit    *int64 `json:"limit,omitzero"`      // at least 1
+	Window   Window `json:"window,omitzero"`     // 1s to 31d, or month; not for concurrent
+	Per      string `json:"per,omitempty"`       // user | org | key | ip | model | global; default global
+	OnExceed string `json:"on_exceed,omitempty"` // reject (default) | queue
 
 	// capability: exactly one of disable, clamp, filter, pin and instruct.
 	Disable  []string           `json:"disable,omitempty"` // features of the registry, "tool:NAME" or "tool:PREFIX*"

@@ -60,6 +60,7 @@ var fields = indexFields([]Field{
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
 	{Name: "params", Class: EffectField, InOrders: true, requires: []Requirement{
 		{Protocol: 8, Option: "A filter with built-in rules", isUsed: (*Correction).hasRulesWithoutPatterns},
+		{Protocol: 8, Option: "A limit per month", isUsed: (*Correction).IsBudget},
 	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},
@@ -73,6 +74,11 @@ var fields = indexFields([]Field{
 	{
 		Name: "review_by", Class: ScheduleField, InOrders: true,
 		Description: "when Andon asks whether the correction is still needed; default without expires_at: in one day",
+	},
+	{Name: "no_reminder", Class: ScheduleField, Description: "the correction is standing policy, so Andon never asks whether it is still needed"},
+	{
+		Name: "default_review", Class: ScheduleField, ReadOnly: true, presettable: true,
+		Description: "review_by is Andon's default, so callers are not told about it",
 	},
 	{Name: "expires_at", Class: ScheduleField, InOrders: true, Description: "when the correction expires; default: never"},
 
@@ -128,6 +134,10 @@ var fields = indexFields([]Field{
 	{
 		Name: "counter", Class: DerivedField, InOrders: true, ReadOnly: true,
 		Description: "ID of the earlier limit whose count this one continues",
+	},
+	{
+		Name: "opening", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
+		Description: "what the callers of a budget had already used in the month in which it was created",
 	},
 	{
 		Name: "substitute_tokens", Class: DerivedField, InOrders: true, ReadOnly: true,
@@ -202,6 +212,7 @@ func (c Correction) Without(classes FieldClass) Correction {
 // without AppliedAt unless it is a drain. Gateways compare StartsAt with their own
 // clock, so only a drain, which counts from AppliedAt, needs it.
 func (c Correction) Ordered() Correction {
+	c.ReviewBy = c.FindPromisedReview()
 	for i := range fields {
 		if f := &fields[i]; !f.InOrders {
 			f.valueIn(&c).SetZero()

@@ -179,7 +179,7 @@ func genCorrection(t *rapid.T, id string) Correction {
 			c.Params.Filter = &Filter{Direction: "both", Detector: "patterns", Patterns: []string{"forbidden phrase"}, Action: "cut"}
 		}
 	case 13:
-		c.Kind, c.Params = Rate, Params{Metric: rapid.SampledFrom([]string{"requests", uncachedInput}).Draw(t, "metric"), Limit: ptr(int64(1)), Window: Duration(time.Minute)}
+		c.Kind, c.Params = Rate, Params{Metric: rapid.SampledFrom([]string{"requests", uncachedInput}).Draw(t, "metric"), Limit: ptr(int64(1)), Window: Window(time.Minute)}
 	}
 	c.Scope = genScope(t, "scope", must, noSurface)
 	if pin && c.Scope.Models == nil {

@@ -73,7 +73,7 @@ func shapeError(data []byte, err error) *FieldError {
 		allowed := namesAt(data, sem.JSONPointer.Parent())
 		return &FieldError{Field: field, Detail: "The correction has the unknown field " + words.QuoteInput(name) + ".", Allowed: allowed, Value: name, Code: "unknown_field"}
 	}
-	numeral := sem.GoType == reflect.TypeFor[Duration]() && sem.JSONKind != '"'
+	numeral := isDuration(sem.GoType) && sem.JSONKind != '"'
 	if sem.Err != nil && !numeral {
 		return wrong(field, oneLine(sem.Err.Error()))
 	}
@@ -101,7 +101,7 @@ func wanted(t reflect.Type) string {
 	if t == nil {
 		return "For the expected type, run: andon corrections kinds"
 	}
-	if t == reflect.TypeFor[Duration]() {
+	if isDuration(t) {
 		return `Use a duration string such as "15m".`
 	}
 	switch t.Kind() {
@@ -178,4 +178,8 @@ func jsonNames(t reflect.Type) []string {
 		names = append(names, name)
 	}
 	return names
+}
+
+func isDuration(t reflect.Type) bool {
+	return t == reflect.TypeFor[Duration]() || t == reflect.TypeFor[Window]()
 }

@@ -25,7 +25,7 @@ func TestParseReadsEveryField(t *testing.T) {
 	}
 	want := Correction{
 		ID: "c-7", Kind: Rate,
-		Params: Params{Metric: "total_tokens", Limit: ptr(int64(5000)), Window: Duration(90 * time.Minute), Per: "user", OnExceed: "queue"},
+		Params: Params{Metric: "total_tokens", Limit: ptr(int64(5000)), Window: Window(90 * time.Minute), Per: "user", OnExceed: "queue"},
 		Scope:  Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}, IPs: []string{"10.0.0.0/8"}, When: "stream"},
 		Except: &Scope{Users: []string{"u-1"}}, Mode: Shadow, Share: 0.25,
 		StartsAt: at, ReviewBy: at.Add(24 * time.Hour), ExpiresAt: at.Add(48 * time.Hour), AppliedAt: at.Add(-time.Hour),

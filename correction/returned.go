@@ -40,7 +40,7 @@ func (cl *Clause) Patience() time.Duration {
 
 // Params returns the cap as the parameters of a rate correction.
 func (c *Cap) Params() Params {
-	return Params{Metric: c.Metric, Limit: new(c.Limit), Window: c.Window, Per: c.Per}
+	return Params{Metric: c.Metric, Limit: new(c.Limit), Window: Window(c.Window), Per: c.Per}
 }
 
 // Keeping returns the correction with only the clauses for which keep is true; c itself if that

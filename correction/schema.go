@@ -90,6 +90,8 @@ func paramSchema(k Kind, p *ParamInfo) object {
 		return object{"type": "string", "pattern": amountPattern.String(), "not": object{"pattern": "^[0.]*$"}}
 	case "threshold":
 		return scoreSchema()
+	case "window":
+		return object{"type": "string", "pattern": WindowPattern, "minLength": 2}
 	case "pin", "detector":
 		return textSchema(MaxValueBytes)
 	}

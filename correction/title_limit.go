@@ -42,6 +42,8 @@ func (d describer) describeRate() string {
 	switch {
 	case window <= 0:
 		return text
+	case p.Amount != "" && p.Window == Month:
+		return text + " a month"
 	case p.Amount != "" && spendWindows[window] != "":
 		return text + " " + spendWindows[window]
 	}

@@ -62,7 +62,7 @@ func TestTitle_NamesApplications(t *testing.T) {
 	t.Parallel()
 	whole, part := Context{App: "nightly-agent", WholeApp: true}, Context{App: "nightly-agent"}
 	block := Correction{Kind: Access, Params: Params{Mode: "block"}, Scope: Scope{Keys: []string{"k-2"}}}
-	limit := Correction{Kind: Rate, Params: Params{Metric: "spend", Amount: "40", Window: Duration(day)}, Scope: block.Scope}
+	limit := Correction{Kind: Rate, Params: Params{Metric: "spend", Amount: "40", Window: Window(day)}, Scope: block.Scope}
 	hold := Correction{Kind: Capability, Params: Params{Filter: NewToolHold([]string{"bash"})}, Scope: block.Scope}
 	for want, got := range map[string]string{
 		"Application nightly-agent blocked":         block.DescribeInContext(ListSize{}, whole).Title,

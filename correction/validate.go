@@ -213,6 +213,9 @@ func (c *Correction) checkTimes(now time.Time) *FieldError {
 	if !expires.IsZero() && !c.StartsAt.Before(expires) && !c.StartsAt.IsZero() {
 		return wrong("starts_at", "The correction would never be active, because it expires before it starts. Set starts_at to a time before expires_at.")
 	}
+	if c.NoReminder && !c.ReviewBy.IsZero() {
+		return wrong("no_reminder", "A correction cannot have both a reminder and no_reminder. Remove one of them.")
+	}
 	if !c.ReviewBy.IsZero() && !c.ReviewBy.After(now) {
 		return wrong("review_by", "The reminder time is in the past. Use a later time, or omit it.")
 	}

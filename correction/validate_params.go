@@ -329,9 +329,9 @@ func (c *Correction) checkRate() *FieldError {
 	case p.Metric == "concurrent" && w != 0:
 		return wrong("params.window", "A limit on concurrent requests has no time window. Remove the window.")
 	case p.Metric != "concurrent" && w == 0:
-		return wrong("params.window", "The rate limit needs a time window from 1s to 31d.")
-	case p.Metric != "concurrent" && (w < MinWindow || w > MaxWindow):
-		return wrong("params.window", w.String()+" is out of range. The time window of a rate limit must be from 1s to 31d.")
+		return wrong("params.window", "The rate limit needs a time window from 1s to 31d, or month.")
+	case p.Metric != "concurrent" && p.Window != Month && (w < MinWindow || w > MaxWindow):
+		return wrong("params.window", w.String()+" is out of range. The time window of a rate limit must be from 1s to 31d, or month.")
 	}
 	if p.Per != "" {
 		if err := oneOf("params.per", "value for per", p.Per, pers); err != nil {

@@ -24,7 +24,7 @@ func valid(k Kind) Correction {
 	case Capability:
 		c.Params.Disable = []string{"tools"}
 	case Rate:
-		c.Params = Params{Metric: "requests", Limit: ptr(int64(10)), Window: Duration(time.Minute)}
+		c.Params = Params{Metric: "requests", Limit: ptr(int64(10)), Window: Window(time.Minute)}
 	}
 	return c
 }
@@ -120,7 +120,7 @@ func accepted() map[string]Correction {
 		}),
 		"unknown":       with(Stop, func(c *Correction) { c.Scope.Countries, c.Scope.Unknown = []string{"DE"}, "include" }),
 		"concurrent":    with(Rate, func(c *Correction) { c.Params = Params{Metric: "concurrent", Limit: ptr(int64(1)), Per: "user"} }),
-		"widest window": with(Rate, func(c *Correction) { c.Params.Window = Duration(31 * 24 * time.Hour) }),
+		"widest window": with(Rate, func(c *Correction) { c.Params.Window = Window(31 * 24 * time.Hour) }),
 		"all values":    with(Access, func(c *Correction) { c.Scope.Users = make([]string, MaxValues); fill(c.Scope.Users, "u") }),
 		"long value":    with(Access, func(c *Correction) { c.Scope.Users = []string{strings.Repeat("u", 512)} }),
 		"prefixes": with(Access, func(c *Correction) {
@@ -298,13 +298,13 @@ func refusals() []refusal {
 		{Rate, func(c *Correction) { c.Params.Metric = "bytes" }, `params.metric: "bytes" is not a valid metric. Allowed values: ` + metrics, true},
 		{Rate, func(c *Correction) { c.Params.Metric, c.Params.Per = "distinct_users", "user" }, `params.per: A limit on distinct_users per user has no effect, because that count is always one. Count per something else, such as org. Allowed values: org, key, ip, model, global`, true},
 		{Rate, func(c *Correction) { c.Params.Metric, c.Params.Per = "distinct_apps", "key" }, `params.per: A limit on distinct_apps per key has no effect, because that count is always one. Count per something else, such as org. Allowed values: user, org, ip, model, global`, true},
-		{Rate, func(c *Correction) { c.Params.Metric, c.Params.Window = "distinct_apps", 0 }, `params.window: The rate limit needs a time window from 1s to 31d.`, true},
+		{Rate, func(c *Correction) { c.Params.Metric, c.Params.Window = "distinct_apps", 0 }, `params.window: The rate limit needs a time window from 1s to 31d, or month.`, true},
 		{Rate, func(c *Correction) { c.Params.Limit = nil }, `params.limit: The rate limit needs a maximum. Use a whole number of at least 1.`, true},
 		{Rate, func(c *Correction) { c.Params.Limit = ptr(int64(0)) }, `params.limit: A rate limit of 0 would refuse every request. Use at least 1, or use a block or a stop instead.`, true},
 		{Rate, func(c *Correction) { c.Params.Limit = ptr(int64(-3)) }, `params.limit: A rate limit of -3 would refuse every request. Use at least 1, or use a block or a stop instead.`, true},
-		{Rate, func(c *Correction) { c.Params.Window = 0 }, `params.window: The rate limit needs a time window from 1s to 31d.`, true},
-		{Rate, func(c *Correction) { c.Params.Window = Duration(time.Millisecond) }, `params.window: 1ms is out of range. The time window of a rate limit must be from 1s to 31d.`, true},
-		{Rate, func(c *Correction) { c.Params.Window = Duration(31*24*time.Hour + 1) }, `params.window: 744h0m0.000000001s is out of range. The time window of a rate limit must be from 1s to 31d.`, true},
+		{Rate, func(c *Correction) { c.Params.Window = 0 }, `params.window: The rate limit needs a time window from 1s to 31d, or month.`, true},
+		{Rate, func(c *Correction) { c.Params.Window = Window(time.Millisecond) }, `params.window: 1ms is out of range. The time window of a rate limit must be from 1s to 31d, or month.`, true},
+		{Rate, func(c *Correction) { c.Params.Window = Window(31*24*time.Hour + 1) }, `params.window: 744h0m0.000000001s is out of range. The time window of a rate limit must be from 1s to 31d, or month.`, true},
 		{Rate, func(c *Correction) { c.Params.Metric = "concurrent" }, `params.window: A limit on concurrent requests has no time window. Remove the window.`, true},
 		{Rate, func(c *Correction) { c.Params.Per = "country" }, `params.per: "country" is not a valid value for per. Allowed values: user, org, key, ip, model, global`, true},
 		{Rate, func(c *Correction) { c.Params.OnExceed = "drop" }, `params.on_exceed: "drop" is not a valid value for on_exceed. Allowed values: reject, queue`, true},

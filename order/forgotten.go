@@ -44,8 +44,8 @@ type Descent struct {
 	// If it does not descend: what the control plane itself has done since the gateway's state
 	// was issued, so that the gateway does not take it for lost.
 	Ended   []correction.Correction `json:"ended,omitempty"`   // lifted or expired, as they were
-	Keys    []string                `json:"keys,omitempty"`    // hashes of callers' keys that were created
-	Revoked []string                `json:"revoked,omitempty"` // hashes of callers' keys that were revoked
+	Keys    []string                `json:"keys,omitempty"`    // the Key.Identity of each key that was created
+	Revoked []string                `json:"revoked,omitempty"` // the same for keys that were revoked
 }
 
 // WithDescent returns a signed state as it is sent to a gateway:
@@ -112,7 +112,8 @@ type Kept struct {
 	Corrections []*correction.Correction `json:"corrections,omitempty"`
 	Lists       []ListRef                `json:"lists,omitempty"`   // lists that the corrections name
 	Keys        []Key                    `json:"keys,omitempty"`    // callers' keys that are still accepted
-	Revoked     []string                 `json:"revoked,omitempty"` // hashes of callers' keys that are refused, whatever the state says
+	Revoked     []string                 `json:"revoked,omitempty"` // the Key.Identity of each key that is refused, whatever the state says
+	Rotated     []Secrets                `json:"rotated,omitempty"` // the secrets that replace earlier ones in the state
 	Uses        []KeptUses               `json:"uses,omitempty"`    // callers' keys whose use cases differ in the state
 	Held        Held                     `json:"held"`              // the proof, for the control plane
 }
@@ -134,7 +135,7 @@ func (p Position) Name() string {
 
 // Empty reports whether nothing is kept.
 func (k *Kept) Empty() bool {
-	return len(k.Corrections)+len(k.Lists)+len(k.Keys)+len(k.Revoked)+len(k.Uses) == 0
+	return len(k.Corrections)+len(k.Lists)+len(k.Keys)+len(k.Revoked)+len(k.Rotated)+len(k.Uses) == 0
 }
 
 // Since is what a control plane itself has done since a gateway's state was issued, so that it
@@ -189,20 +190,27 @@ func Forgotten(held, now *State, since Since) Kept {
 	}
 	hashes := make(map[string]*Key, len(held.Keys))
 	for i := range held.Keys {
-		hashes[held.Keys[i].Hash] = &held.Keys[i]
+		hashes[held.Keys[i].Identity()] = &held.Keys[i]
 	}
 	for i := range now.Keys {
-		if key := &now.Keys[i]; hashes[key.Hash] != nil {
-			if uses := hashes[key.Hash].UseCases; !slices.Equal(uses, key.UseCases) {
-				k.Uses = append(k.Uses, KeptUses{Hash: key.Hash, UseCases: uses, Instead: key.UseCases})
+		key := &now.Keys[i]
+		heldKey := hashes[key.Identity()]
+		if heldKey == nil {
+			if !since.IsNew(key) {
+				k.Revoked = append(k.Revoked, key.Identity())
 			}
-			delete(hashes, key.Hash)
-		} else if !since.IsNew(key) {
-			k.Revoked = append(k.Revoked, key.Hash)
+			continue
 		}
+		if !slices.Equal(heldKey.UseCases, key.UseCases) {
+			k.Uses = append(k.Uses, KeptUses{Hash: key.Identity(), UseCases: heldKey.UseCases, Instead: key.UseCases})
+		}
+		if heldKey.IsRotatedAfter(key) {
+			k.Rotated = append(k.Rotated, Secrets{Hash: heldKey.Hash, Rotation: *heldKey.Rotation})
+		}
+		delete(hashes, key.Identity())
 	}
 	for i := range held.Keys {
-		if key := &held.Keys[i]; hashes[key.Hash] != nil && !since.Revoked(key) {
+		if key := &held.Keys[i]; hashes[key.Identity()] != nil && !since.Revoked(key) {
 			k.Keys = append(k.Keys, *key)
 		}
 	}
@@ -312,10 +320,14 @@ func (s *State) With(kept []*Kept) *State {
 		lists[l.Name] = true
 	}
 	for _, k := range s.Keys {
-		keys[k.Hash] = true
+		keys[k.Identity()] = true
 	}
 	uses := map[string]KeptUses{}
+	rotated := map[string][]Secrets{}
 	for _, k := range kept {
+		for _, secrets := range k.Rotated {
+			rotated[secrets.Rotation.First] = append(rotated[secrets.Rotation.First], secrets)
+		}
 		for _, u := range k.Uses {
 			uses[u.Hash] = u
 		}
@@ -335,8 +347,8 @@ func (s *State) With(kept []*Kept) *State {
 			}
 		}
 		for _, key := range k.Keys {
-			if !keys[key.Hash] {
-				keys[key.Hash] = true
+			if !keys[key.Identity()] {
+				keys[key.Identity()] = true
 				next.Keys = append(next.Keys, key)
 			}
 		}
@@ -345,11 +357,16 @@ func (s *State) With(kept []*Kept) *State {
 		}
 	}
 	for i := range next.Keys {
-		if u, ok := uses[next.Keys[i].Hash]; ok && slices.Equal(next.Keys[i].UseCases, u.Instead) {
+		for _, secrets := range rotated[next.Keys[i].Identity()] {
+			if key := next.Keys[i].WithSecrets(secrets); key.IsRotatedAfter(&next.Keys[i]) {
+				next.Keys[i] = key
+			}
+		}
+		if u, ok := uses[next.Keys[i].Identity()]; ok && slices.Equal(next.Keys[i].UseCases, u.Instead) {
 			next.Keys[i].UseCases = u.UseCases
 		}
 	}
-	next.Keys = slices.DeleteFunc(next.Keys, func(k Key) bool { return refused[k.Hash] })
+	next.Keys = slices.DeleteFunc(next.Keys, func(k Key) bool { return refused[k.Identity()] })
 	slices.SortFunc(next.Corrections, func(a, b *correction.Correction) int { return strings.Compare(a.ID, b.ID) })
 	slices.SortFunc(next.Lists, func(a, b ListRef) int { return strings.Compare(a.Name, b.Name) })
 	return &next

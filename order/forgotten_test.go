@@ -13,8 +13,9 @@ import (
 // recover it. Then add it here.
 func TestARestoreCoversEveryMember(t *testing.T) {
 	for typ, covered := range map[reflect.Type][]string{
-		// UseCases change with an application: Kept.Uses. The others are fixed when the key is created.
-		reflect.TypeFor[Key](): {"ID", "Hash", "Org", "User", "Tier", "Surface", "Attributes", "UseCases", "ExpiresAt", "SealedUser"},
+		// UseCases change with an application: Kept.Uses. Hash and Rotation: Kept.Rotated. The others are
+		// fixed when the key is created.
+		reflect.TypeFor[Key](): {"ID", "Hash", "Org", "User", "Tier", "Surface", "Attributes", "UseCases", "ExpiresAt", "SealedUser", "Rotation"},
 		// All but Name change only together with Digest.
 		reflect.TypeFor[ListRef](): {"Name", "Dimension", "Digest", "Entries", "Bytes", "Pseudonyms"},
 		// covers compares all members of corrections. Adopted is recovered as emergency orders.

@@ -25,7 +25,7 @@ func (f *Follower) keepMissing(s *State, d *Descent) {
 		for _, hash := range list {
 			set[hash] = true
 		}
-		return func(k *Key) bool { return set[k.Hash] }
+		return func(k *Key) bool { return set[k.Identity()] }
 	}
 	kept := Forgotten(f.State(), s, Since{Ended: d.Ended, IsNew: hashes(d.Keys), Revoked: hashes(d.Revoked),
 		List: func(l ListRef) string { return Suffixed(l.Name, f.state.Revision, maxListName) }})

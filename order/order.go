@@ -83,6 +83,8 @@ type Key struct {
 	ExpiresAt  time.Time `json:"expires_at,omitzero"` // zero: never
 
 	SealedUser string `json:"sealed_user,omitempty"` // the encrypted user ID, if User is its pseudonym; see OpenUser
+
+	Rotation *Rotation `json:"rotation,omitzero"` // nil: the key has its first secret
 }
 
 // Order is the step from one revision to the next. Put adds or replaces by id, and Drop removes

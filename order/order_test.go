@@ -79,7 +79,7 @@ func TestEncodingIsPinned(t *testing.T) {
 		Revision: 2, Prev: Hash{0xab}, IssuedAt: t0,
 		Put: []correction.Correction{
 			stop("c-1"),
-			{ID: "c-2", Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Minute)},
+			{ID: "c-2", Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Window(time.Minute)},
 				Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{"acme"}}, Share: 0.25, Reason: "<&>", ExpiresAt: t0.Add(time.Hour)},
 			{ID: "c-3", Kind: correction.Capability, Params: correction.Params{Clamp: map[string]float64{"output_tokens": 5, "a": 1}}, Scope: correction.Scope{All: true}, Reason: "r"},
 		},

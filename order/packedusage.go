@@ -11,8 +11,9 @@ import (
 // packedUsage is a RecordedUsage on the bus. One chart of 100 gateways has 700,000 numbers, which
 // take too long to read as JSON.
 type packedUsage struct {
-	Names     []string `json:"names"` // of the total, then of each row
-	Sums      []byte   `json:"sums"`  // their numbers as varints, each list after its length
+	Names     []string `json:"names"`               // of the total, then of each row
+	Sums      []byte   `json:"sums"`                // their numbers as varints, each list after its length
+	Estimated []int64  `json:"estimated,omitempty"` // of each sum; gateways of 0.7 leave it out
 	Truncated bool     `json:"truncated,omitzero"`
 }
 
@@ -28,6 +29,7 @@ func (u *RecordedUsage) MarshalJSONTo(e *jsontext.Encoder) error {
 	}
 	for _, s := range append([]UsageSum{u.Total}, u.Rows...) {
 		p.Names = append(p.Names, s.Name)
+		p.Estimated = append(p.Estimated, s.Estimated)
 		put(int64(s.Slot), s.Input, s.Output, int64(math.Float64bits(s.Cost)), s.Priced, s.Unpriced)
 		for _, list := range [][]int64{s.Outcomes, s.Latency} {
 			put(int64(len(list)))
@@ -67,6 +69,9 @@ func (u *RecordedUsage) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	for i, name := range p.Names {
 		sums[i] = UsageSum{Name: name, Slot: int(next()), Input: next(), Output: next(), Cost: math.Float64frombits(uint64(next())),
 			Priced: next(), Unpriced: next(), Outcomes: list(), Latency: list()}
+		if i < len(p.Estimated) {
+			sums[i].Estimated = p.Estimated[i]
+		}
 		if !ok || math.IsNaN(sums[i].Cost) || math.IsInf(sums[i].Cost, 0) {
 			return errPackedUsage
 		}

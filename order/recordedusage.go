@@ -21,15 +21,16 @@ type RecordedUsage struct {
 
 // UsageSum adds up the requests of one name in one time slot.
 type UsageSum struct {
-	Name     string
-	Slot     int
-	Outcomes []int64 // number of requests, in the order of Outcomes
-	Input    int64
-	Output   int64
-	Cost     float64
-	Priced   int64     // requests that Cost includes
-	Unpriced int64     // requests that a model worked on at an unknown cost
-	Latency  Latencies // of the requests that were served
+	Name      string
+	Slot      int
+	Outcomes  []int64 // number of requests, in the order of Outcomes
+	Input     int64
+	Output    int64
+	Cost      float64
+	Priced    int64     // requests that Cost includes
+	Estimated int64     // those of them whose usage the provider has not reported
+	Unpriced  int64     // requests that a model worked on at an unknown cost
+	Latency   Latencies // of the requests that were served
 }
 
 // Merge adds another gateway's sum.
@@ -40,6 +41,7 @@ func (s *UsageSum) Merge(o *UsageSum) {
 	s.Output += o.Output
 	s.Cost += o.Cost
 	s.Priced += o.Priced
+	s.Estimated += o.Estimated
 	s.Unpriced += o.Unpriced
 }
 

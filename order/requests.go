@@ -81,7 +81,8 @@ type RecordedRequest struct {
 
 	Trouble string `json:"trouble,omitempty"` // empty or stalled; missing: neither
 
-	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
+	Cost        *float64 `json:"cost,omitempty"`     // US dollars at the current price of the model that served it; missing: no price
+	IsEstimated bool     `json:"estimated,omitzero"` // the provider reported no usage, so cost is an estimate
 
 	Session         string       `json:"session,omitempty"`         // the agent session that it belongs to
 	Tools           []CalledTool `json:"tools,omitempty"`           // the tool calls in the provider's response, also if they did not reach the caller
@@ -183,6 +184,8 @@ type RequestsAsk struct {
 
 	Compare *CompareAsk `json:"compare,omitzero"` // asks for a Comparison instead of requests
 
+	Origins *OriginsAsk `json:"origins,omitzero"` // asks for Origins instead of requests
+
 	Matching *MatchingAsk `json:"matching,omitzero"` // replaces the rest of the question
 }
 
@@ -268,6 +271,8 @@ type Requests struct {
 
 	Comparison *Comparison `json:"comparison,omitzero"` // if it was asked for
 
+	Origins *Origins `json:"origins,omitzero"` // if it was asked for
+
 	Matching *Matching `json:"matching,omitzero"` // if it was asked for
 }
 
@@ -283,6 +288,9 @@ type TrafficAsk struct {
 	// Deliver makes a gateway send its signals traffic.calls at once. It answers without counts,
 	// when the control plane has stored them.
 	Deliver bool `json:"deliver,omitzero"`
+
+	// Counter asks instead for the gateway's own counts under the limit that counts under this name.
+	Counter string `json:"counter,omitempty"`
 }
 
 // Traffic is a gateway's answer to TrafficAsk.
@@ -295,6 +303,17 @@ type Traffic struct {
 	Models  []ModelTraffic `json:"models"`
 
 	Baseline *StageCounts `json:"baseline,omitempty"` // if it was asked for, and the gateway records calls
+
+	Buckets []BucketCount `json:"buckets,omitempty"` // for TrafficAsk.Counter: at most MaxBucketCounts, the fullest first
+}
+
+// MaxBucketCounts limits Traffic.Buckets.
+const MaxBucketCounts = 1000
+
+// BucketCount is what one gateway has counted for one caller of a limit.
+type BucketCount struct {
+	Hash [16]byte `json:"hash"`
+	Used int64    `json:"used"`
 }
 
 // ModelTraffic counts the requests for one model that have ended. Each list has one number for

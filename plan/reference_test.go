@@ -90,7 +90,7 @@ func TestReference_Plan(t *testing.T) {
 		writeReferenceSection(t, &page, name, root.Defs[name], lines[1:])
 		delete(root.Defs, name)
 	}
-	if left := slices.Sorted(maps.Keys(root.Defs)); !slices.Equal(left, []string{"Clause", "CoveredName", "Judge", "NamedUsers", "Session"}) {
+	if left := slices.Sorted(maps.Keys(root.Defs)); !slices.Equal(left, []string{"Clause", "CoveredName", "Judge", "NamedUsers", "Opening", "Session"}) {
 		t.Errorf("fields.txt lacks the types %v; want only those that Andon fills in", left)
 	}
 	golden.File(t, "../docs/reference/plan.md", page.String())

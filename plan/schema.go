@@ -78,6 +78,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 	texts := map[string]*schema.Text{
 		"plan.Date":           {As: object{"type": "string", "format": "date", "pattern": "^2[01][0-9]{2}-[0-9]{2}-[0-9]{2}$"}},
 		"correction.Duration": {As: object{"type": "string", "pattern": correction.DurationPattern, "minLength": 2}},
+		"correction.Window":   {As: object{"type": "string", "pattern": correction.WindowPattern, "minLength": 2}},
 		"plan.FailureRate":    {As: object{"anyOf": []object{{"type": "number", "minimum": minFailureRate, "maximum": maxFailureRate}, {"type": "string", "pattern": "^[0-9.]+ ?%?$"}}}},
 		"authority.Role":      {As: object{"type": "string", "enum": authority.All.Names()}},
 		"authority.Act":       {As: object{"type": "string", "enum": authority.ActNames()}},

@@ -70,12 +70,22 @@ var OptInMeasures = []string{"malformed", "truncated", "rated_bad"}
 
 // The amounts of TrafficCalls.
 const (
-	Requests  = "requests"
-	Tokens    = "tokens"
-	ToolCalls = "tool_calls"
-	Spend     = "spend"    // USD, at the prices in the configuration
-	Checked   = "checked"  // responses that were checked for a refusal by the model
-	Declined  = "declined" // those of them in which the model declined
+	Requests     = "requests"
+	Tokens       = "tokens"
+	OutputTokens = "output_tokens" // the part of Tokens that the model wrote
+	CachedTokens = "cached_tokens" // the part of Tokens that the provider read from its cache
+	ToolCalls    = "tool_calls"
+	Spend        = "spend"    // USD, at the prices in the configuration
+	Checked      = "checked"  // responses that were checked for a refusal by the model
+	Declined     = "declined" // those of them in which the model declined
+)
+
+// The values of the field "cost" of TrafficCalls. Gateways of 0.7 and earlier leave it out.
+const (
+	CostReported  = "reported"  // The provider has reported the usage.
+	CostEstimated = "estimated" // It has not, so the tokens and the spend are estimates.
+	CostUnpriced  = "unpriced"  // The model has no price, so the spend lacks these requests.
+	CostNone      = "none"      // No model has worked on the requests.
 )
 
 // The values of the field "fault" of UpstreamFailing, which other failures of the provider lack. This signal and
@@ -119,14 +129,14 @@ var known = []Type{
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry", "fallback_for"},
 		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest, FaultNoCredit, FaultDisabled, FaultRejected, FaultNoCapacity}}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
-	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
-		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},
+	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule", "at"},
+		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst", "runaway"}}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome",
 		Fields: []string{"outcome", "entry", "result", "route", "wire", "task", "own_format", "streamed", "token_limit", "moved_from", "moved_to", "moved_by",
 			"status", "error_code", "error_option", "error_digest", "refusal", "refusal_cause", "refused_by",
-			"trouble", "lane", "policy_refusal", "wait_seconds", "pause_seconds", "span_ms",
+			"trouble", "lane", "policy_refusal", "wait_seconds", "pause_seconds", "span_ms", "cost",
 			"derivative", "version", "served_version", "asked_model", "asked_derivative", "asked_version"},
-		Amounts: []string{Requests, Tokens, ToolCalls, Spend, Checked, Declined, "checked_malformed", "malformed", "checked_truncated", "truncated"},
+		Amounts: []string{Requests, Tokens, OutputTokens, CachedTokens, ToolCalls, Spend, Checked, Declined, "checked_malformed", "malformed", "checked_truncated", "truncated"},
 		Values: map[string][]string{
 			"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"},
 			"result":  {"served", "failed", "rejected", "waiting", "abandoned", "refused"},

@@ -85,7 +85,7 @@ func (d drawer) correction() correction.Correction {
 	case 10:
 		c.Kind, c.Params.UseCase = correction.Use, d.one("legal", "coding")
 	case 11:
-		c.Kind, c.Params = correction.Rate, correction.Params{Metric: "requests", Limit: new(int64(3)), Window: correction.Duration(3600e9)}
+		c.Kind, c.Params = correction.Rate, correction.Params{Metric: "requests", Limit: new(int64(3)), Window: correction.Window(3600e9)}
 	}
 	switch d.IntN(8) {
 	case 0, 1:

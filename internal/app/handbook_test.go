@@ -9,7 +9,7 @@ import (
 
 const (
 	handbookFolder   = "docs/handbook/"
-	maxHandbookPages = 12
+	maxHandbookPages = 13
 )
 
 var numberedPage = regexp.MustCompile(`(?m)^\d+\. \[.*\]\((handbook/.*)\)$`)

@@ -36,7 +36,7 @@ func TestPricesFile_AppliesAndIsReloaded(t *testing.T) {
 			}
 		}
 	}
-	expectUnpriced("sim-small", "sim-large-2026-02-02", "unlisted")
+	expectUnpriced("sim-small", "unlisted")
 	done, err := s.reload(t, s.text)
 	if err != nil || len(done.Changed) > 0 || len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "will refuse sim-small") {
 		t.Errorf("a reload without a change: %+v, %v", done, err)
@@ -47,13 +47,13 @@ func TestPricesFile_AppliesAndIsReloaded(t *testing.T) {
 	if err != nil || !slices.Equal(done.Changed, []string{config.PricesFile}) || len(done.Restart)+len(done.Warnings) > 0 {
 		t.Errorf("a reload of new prices: %+v, %v", done, err)
 	}
-	expectUnpriced("sim-large-2026-01-01", "sim-large-2026-02-02")
+	expectUnpriced()
 
 	write(`{"sim-large": {"input_cost`)
 	if _, err = s.reload(t, s.text); err == nil || !strings.Contains(err.Error(), "the text ends before") {
 		t.Errorf("a reload of a truncated file: %v", err)
 	}
-	expectUnpriced("sim-large-2026-01-01", "sim-large-2026-02-02")
+	expectUnpriced()
 	cfg, err := config.Load(config.Options{File: s.file})
 	if err != nil {
 		t.Fatal(err)

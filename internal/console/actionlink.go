@@ -56,7 +56,7 @@ func fillCorrectionForm(a *api.Action) url.Values {
 			form[dimension.Flag()] = values
 		}
 	}
-	for name, value := range map[string]string{do + "_fallback": n.Fallback, "reason": n.Reason, "incident": n.Incident} {
+	for name, value := range map[string]string{do + "_fallback": n.Fallback, "reason": n.Reason, "incident": n.Incident, "when": n.Scope.When} {
 		if value != "" {
 			form.Set(name, value)
 		}
@@ -119,6 +119,8 @@ func linkToAction(a *api.Action) string {
 		return addQuery("/actuators/"+url.PathEscape(a.ID)+"/disable", named)
 	case len(ids) != 1:
 		return ""
+	case a.Is(words.RotateKey):
+		return addQuery("/settings/keys/"+url.PathEscape(ids[0])+"/rotate", named)
 	case a.Is(words.ShowAgent):
 		return linkToAgent(ids[0], named.Get("org"))
 	case a.Is(words.Restore) && slices.Contains(kinds.Find(a.ID), kinds.Correction):

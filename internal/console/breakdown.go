@@ -1,8 +1,10 @@
 package console
 
 import (
+	"cmp"
 	"maps"
 	"net/url"
+	"slices"
 
 	"andon/api"
 )
@@ -12,11 +14,12 @@ const maxBreakdownRows = 10
 // breakdownChoices are the values of the parameter by. Each is also the name of a filter of the Requests page.
 var breakdownChoices = []choice{{"", "Total"}, {"model", "By model"}, {"org", "By customer"}}
 
-// trafficBreakdown is a card's traffic for each model or customer, the busiest first.
+// trafficBreakdown is a card's traffic for each model or customer, the busiest or the most expensive first.
 type trafficBreakdown struct {
 	Noun      string
 	Rows      []breakdownRow
 	Omitted   int
+	All       string // the address of the report with every row
 	Truncated bool
 	Missing   []api.MissingRecord // beyond those that the card names
 }
@@ -60,8 +63,25 @@ func (card *trafficCard) addBreakdown(v *visit, query url.Values) {
 	query.Del("by")
 	query.Del("max_age")
 	query.Set("since", card.Since)
+	if card.Selected == "spend" {
+		usage.Rows = slices.Clone(usage.Rows) // Other visits may share the answer.
+		slices.SortStableFunc(usage.Rows, func(a, b api.UsageRow) int { return cmp.Compare(*cmp.Or(b.Cost, new(0.0)), *cmp.Or(a.Cost, new(0.0))) })
+	}
+	all := linkToReport(query, card.By)
 	card.Breakdown = newBreakdown(&usage, card.By, query)
+	card.Breakdown.All = all
 	card.Breakdown.Missing = subtractMissing(usage.Missing, card.Missing)
+}
+
+// linkToReport returns the address of the usage report for a filter of requests. by may be empty.
+func linkToReport(filter url.Values, by string) string {
+	query := url.Values{}
+	for name, value := range map[string]string{"model": filter.Get("model"), "org": filter.Get("org"), "since": filter.Get("since"), "until": filter.Get("until"), "by": by} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	return addQuery("/customers", query)
 }
 
 // newBreakdown links each row to the Requests page, with the row's name added to filter.

@@ -55,7 +55,7 @@ var correctionActions = []correctionAction{
 			{"requests", "Requests"}, {"spend", "US dollars"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
 			{"output_tokens", "Output tokens"}, {"total_tokens", "Total tokens"}, {"tool_calls", "Tool calls"},
 			{"concurrent", "Concurrent requests"}, {"distinct_users", "Distinct users"}, {"distinct_apps", "Distinct applications"}}},
-		{Name: "window", Label: "Window", Needs: "rate", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}, {"7d", "Per 7 days"}, {"30d", "Per 30 days"}}},
+		{Name: "window", Label: "Window", Needs: "rate", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}, {"7d", "Per 7 days"}, {"30d", "Per 30 days"}, {"month", "Per calendar month (a budget)"}}},
 		{Name: "per", Label: "Counted per", Options: []choice{
 			{"org", "Organization"}, {"key", "API key"}, {"user", "User"}, {"ip", "IP address"}, {"model", "Model"}, {"global", "All callers together"}}},
 		{Name: "on_exceed", Label: "Over the limit", Options: []choice{{"", "Refuse"}, {"queue", "Queue up to 30 s"}}},

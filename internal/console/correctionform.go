@@ -132,7 +132,7 @@ func (f *correctionForm) readLimit() correction.Params {
 	f.require(f.read("limit") != "", "Enter the limit")
 	if f.read("metric") == correction.MetricSpend {
 		return correction.Params{Metric: correction.MetricSpend, Amount: strings.TrimPrefix(f.read("limit"), "$"),
-			Window: f.readDuration("window"), Per: f.read("per"), OnExceed: f.read("on_exceed")}
+			Window: f.readWindow(), Per: f.read("per"), OnExceed: f.read("on_exceed")}
 	}
 	limit, err := strconv.ParseInt(cmp.Or(f.read("limit"), "1"), 10, 64)
 	if err != nil || limit < 1 {
@@ -140,9 +140,16 @@ func (f *correctionForm) readLimit() correction.Params {
 	}
 	p := correction.Params{Limit: &limit, Metric: f.read("metric"), Per: f.read("per"), OnExceed: f.read("on_exceed")}
 	if p.Metric != "concurrent" { // The page then offers no window.
-		p.Window = f.readDuration("window")
+		p.Window = f.readWindow()
 	}
 	return p
+}
+
+func (f *correctionForm) readWindow() correction.Window {
+	if f.read("window") == correction.Month.String() {
+		return correction.Month
+	}
+	return correction.Window(f.readDuration("window"))
 }
 
 func (f *correctionForm) readFilter() correction.Params {

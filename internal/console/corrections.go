@@ -244,9 +244,9 @@ func further(c *correction.Correction) string {
 	return stopAbout(q, c.Scope.Models, c.Scope.Orgs, c.Scope.Users, c.Scope.Keys)
 }
 
-// linkToReplacement returns the form that replaces a spend limit, or "" if the link would lose some of its settings.
+// linkToReplacement returns the form that replaces a limit, or "" if the link would lose some of its settings.
 func linkToReplacement(c *correction.Correction, now time.Time) string {
-	if !c.IsSpendLimit() || c.StartsAt.After(now) {
+	if c.Kind != correction.Rate || c.StartsAt.After(now) {
 		return ""
 	}
 	f := correctionForm{Values: url.Values{"incident": {c.Incident}, "ticket": {c.Ticket}, "public_reason": {c.PublicReason}}}

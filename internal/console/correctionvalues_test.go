@@ -23,7 +23,7 @@ func TestCorrectionValues_LongListIsMarkedAsPartial(t *testing.T) {
 
 func TestSpendLimit_ChangeAmount(t *testing.T) {
 	c := correction.Correction{ID: "c-4", Kind: correction.Rate, Scope: correction.Scope{Keys: []string{"k-1", "k-2"}}, ExpiresAt: night.Add(time.Hour - time.Second),
-		Params: correction.Params{Metric: correction.MetricSpend, Amount: "0.5", Window: correction.Duration(time.Hour), Per: "key", OnExceed: "queue"}}
+		Params: correction.Params{Metric: correction.MetricSpend, Amount: "0.5", Window: correction.Window(time.Hour), Per: "key", OnExceed: "queue"}}
 	link, err := url.Parse(linkToReplacement(&c, night))
 	if err != nil {
 		t.Fatal(err)

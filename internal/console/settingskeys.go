@@ -20,6 +20,8 @@ func apiKeyRoutes() []route {
 		{"GET /settings", withoutResult((*visit).showAPIKeys)},
 		{"GET /settings/keys", withoutResult((*visit).showAPIKeys)},
 		{"POST /settings/keys", (*visit).createAPIKey},
+		{"GET /settings/keys/{id}/rotate", withoutResult((*visit).showKeyRotation)},
+		{"POST /settings/keys/{id}/rotate", (*visit).rotateAPIKey},
 		{"GET /settings/keys/{id}/revoke", (*visit).showKeyRevocation},
 		{"POST /settings/keys/{id}/revoke", (*visit).revokeAPIKey},
 	}

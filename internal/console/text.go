@@ -8,7 +8,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/domain/execution/values"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
@@ -32,6 +34,8 @@ func (s *site) functions() template.FuncMap {
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,
 		"needless": words.NoRatification,
+		"fill":     func(used, limit float64) int { return int(min(100*used/limit, 100)) },
+		"limitUse": func(p correction.Params, used float64) string { return api.FormatLimitUse(&p, used) },
 		"hundred":  func(share float64) float64 { return 100 * share },
 		"spans":    func() []string { return []string{"30m", "2h", "8h"} },
 		"either":   func(all []authority.Role) string { return words.Either(authority.SetOf(all...).Names()) },

@@ -329,6 +329,8 @@ func (card *trafficCard) addUsage(u *api.Usage) {
 	switch {
 	case total.Cost != nil && total.Unpriced > 0:
 		card.setFigure("spend", dollars(total.Cost), "Excludes "+words.Plural(total.Unpriced, "unpriced request"))
+	case total.Cost != nil && total.Estimated > 0:
+		card.setFigure("spend", dollars(total.Cost), "Estimated for "+words.Plural(total.Estimated, "request"))
 	case total.Cost != nil:
 		card.setFigure("spend", dollars(total.Cost), "At current prices")
 	case total.Unpriced > 0:

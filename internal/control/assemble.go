@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/holds"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -81,7 +82,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.savedCounts = savedcounts.New(k, c.registry)
 	c.requestStore = requeststore.New(k, c.registry)
 	c.signals = signallog.New(k, c.registry)
-	c.usage = usage.New(k, c.registry, c.signals)
+	c.usage = usage.New(k, c.fleet, c.registry, c.signals)
 	c.traffic = traffic.New(k, c.fleet, c.registry, c.requestStore)
 	c.namedlist = namedlist.New(k, c.fleet, c.registry, c.traffic)
 	c.trust = trust.New(k, c.fleet, c.registry, c.operators)
@@ -93,10 +94,11 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.monitors = monitors.New(k, c.registry)
 	c.preview = preview.New(k, c.fleet, c.registry, c.namedlist, c.sessions, c.usage, c.requestStore)
 	c.preview.Failovers = c.failovers
-	c.callers = callers.New(k, c.fleet, c.registry, c.preview)
+	c.callers = callers.New(k, c.fleet, c.registry, c.preview, c.usage)
 	c.holds = holds.New(k, c.registry)
 	c.holds.Reach = c.sessions.Reach
-	c.correct = correct.New(k, c.callers, c.fleet, c.registry, c.holds, c.namedlist, c.preview)
+	c.limits = limits.New(k, c.registry, c.savedCounts, c.usage)
+	c.correct = correct.New(k, c.callers, c.fleet, c.registry, c.holds, c.namedlist, c.preview, c.limits)
 	c.correct.WarnOfEarlierSpend = c.traffic.WarnOfEarlierSpend
 	c.checkIns = checkins.New(k, c.correct, c.fleet, c.registry, c.namedlist, c.trust)
 	c.trust.ExplainWithheld = c.checkIns.ExplainWithheld
@@ -136,6 +138,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.casework.Rises = c.ratings
 	c.detection.ListProblems = c.ratings.ListProblems
 	c.detection.Failovers = c.failovers
+	c.detection.Limits = c.limits
 	c.failovers.FindLastStopped = c.detection.FindLastStopped
 	c.failovers.ReadRecoveryProgress = c.detection.ReadRecoveryProgress
 	c.detection.CheckModel = c.probes.CheckModel

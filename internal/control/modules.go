@@ -26,6 +26,7 @@ func (c *Control) allModules() []core.Module {
 		c.failovers.Module(),
 		c.signals.Module(),
 		c.usage.Module(),
+		c.limits.Module(),
 		c.requestStore.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),

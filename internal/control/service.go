@@ -28,6 +28,7 @@ import (
 	"andon/internal/control/execution/failovers"
 	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/holds"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -100,6 +101,7 @@ type Control struct {
 	changes      *changes.Service
 	monitors     *monitors.Service
 	savedCounts  *savedcounts.Service
+	limits       *limits.Service
 	sessions     *sessions.Service
 	namedlist    *namedlist.Service
 	operators    *operators.Service

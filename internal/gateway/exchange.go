@@ -63,7 +63,8 @@ type exchange struct {
 	hook      *hookStage      // check, if it is from a hook
 	unknown   *unknownRequest // nil: the configuration covers it, or it is not recorded
 
-	recordsFormerKey bool   // Its API key or token no longer passes, and it is within the limit on such records.
+	hasFormerKey     bool   // Its API key or token no longer passes.
+	recordsFormerKey bool   // It is also within the limit on such records.
 	lockoutCause     string // why its API key or token does not pass, if that may not be the caller's own mistake
 
 	// The request, as it was read. After its first event, a stream has no body, and only the Facts of env.

@@ -180,6 +180,10 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	case http.StatusTooManyRequests:
 		p.RetryAfter = c.retryAfter
 		p.Retry = p.RetryAfter > 0 && p.RetryAfter <= soon
+		renewsAt := correction.FindMonthEnd(time.Unix(0, span.Early))
+		if top.IsBudget() && p.RetryAfter > soon && (top.ExpiresAt.IsZero() || top.ExpiresAt.After(renewsAt)) {
+			p.RenewsAt = renewsAt
+		}
 	}
 	if why.lacksFile {
 		p.Retry = true

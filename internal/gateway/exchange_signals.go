@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/record"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
@@ -209,7 +210,6 @@ func (ss *signalStage) observeEnd(c *call) {
 		ss.reportFailure(c, cause)
 	}
 	x.restoration.end(c)
-	output := x.tally.outputTokens()
 	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[x.outcome.class], Request: x.id,
 		ToolCalls: x.tally.toolCalls(), Session: ss.session, Facts: x.describeResult(c)}
 	ended.Wait, ended.Pause = x.measureTiming(c)
@@ -224,11 +224,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	} else {
 		ended.Entry = c.findEntry()
 	}
-	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
-		prompt := x.estimateInput(c)
-		ended.Tokens = cmp.Or(x.tally.usage.Input, prompt) + output
-		ended.Spend = x.cost(x.tariff(c.model), prompt)
-	}
+	ended.Charge = x.charge(c)
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id
 	}
@@ -252,10 +248,29 @@ func (x *exchange) reportBatch(ended *observe.Call) {
 			continue
 		}
 		reported = append(reported, ended.Models)
+		ended.Charge = spend.Charge{}
+		if x.outcome.class == record.Served {
+			ended.Charge = x.estimateBatch(ended.Models)
+		}
 		x.g.observed.Ended(ended)
-		ended.Tokens = 0 // The first report has the amounts.
-		ended.Spend = 0
 	}
+}
+
+// estimateBatch returns what spend limits count for a batch's requests to one model, because its real usage never
+// passes the gateway.
+func (x *exchange) estimateBatch(asked outcomes.Models) spend.Charge {
+	tariff := x.g.findTariff(asked.AskedModel, asked.AskedDerivative, asked.AskedVersion)
+	charge := spend.Charge{IsBilled: true, IsEstimated: true, IsPriced: tariff.IsKnown()}
+	for i := range x.job.facts {
+		f := &x.job.facts[i]
+		if f.Model != asked.AskedModel || f.Derivative != asked.AskedDerivative || f.Version != asked.AskedVersion {
+			continue
+		}
+		charge.Input += f.Input
+		charge.Output += f.Output
+		charge.Dollars += float64(tariff.CountBatch(f.Input, f.Output, f.Context)) / 1e6
+	}
+	return charge
 }
 
 // describeModels adds the versions to a request that has ended, and the requested model if another one got it.

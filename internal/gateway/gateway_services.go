@@ -295,6 +295,8 @@ func (g *Gateway) newResponder() *questions.Responder {
 		return classifier
 	}
 	return &questions.Responder{
+		Clock:     g.clock,
+		Limits:    g.limits,
 		Guard:     g.guard,
 		Sealer:    g.sealer,
 		Name:      g.cfg.Name,

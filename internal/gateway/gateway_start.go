@@ -209,7 +209,7 @@ func (g *Gateway) tidy(ctx context.Context) {
 				}
 				return true
 			})
-			g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(id string) bool { return inForce[id] })
+			g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(id string) bool { return inForce[correction.TrimMonth(id)] })
 		}
 	}
 }

@@ -105,8 +105,7 @@ func (s *socket) reserve(rl *ruleset.Ruleset, v *correction.Verdict, most int64,
 		default:
 			continue // a limit on the whole session
 		}
-		grants, no, ok := x.g.takeAll(t.grants, x.listBuckets(r, &c.req),
-			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, a, r, input)
+		grants, no, ok := x.g.takeAll(t.grants, x.listBuckets(r, &c.req), now, a, r, input)
 		if !ok {
 			freeAll(t.grants, now)
 			s.unstep()
@@ -289,8 +288,7 @@ func (s *socket) count(rl *ruleset.Ruleset, v *correction.Verdict, u wire.Usage)
 		default:
 			continue
 		}
-		grants, no, ok := s.x.g.takeAll(nil, s.x.listBuckets(r, &s.c.req),
-			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
+		grants, no, ok := s.x.g.takeAll(nil, s.x.listBuckets(r, &s.c.req), now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
 		if !ok {
 			s.c.retryAfter = no.RetryAfter()
 			return limitReason(rl, r)

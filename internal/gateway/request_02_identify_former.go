@@ -31,6 +31,7 @@ func (x *exchange) noteRefusedSender(c *call, rl *ruleset.Ruleset, p *wire.Probl
 	}
 	if sender != nil {
 		x.g.describeCaller(&c.req, x, sender)
+		x.hasFormerKey = true
 		x.recordsFormerKey = x.g.formerKeys.TakeRecord(sender.Key, c.began)
 	}
 }

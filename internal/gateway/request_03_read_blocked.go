@@ -73,10 +73,10 @@ func (x *exchange) isRefusedUnread(c *call) bool {
 	return c.asked == nil && (x.blocked != nil || x.outcome.code == codeOverloaded)
 }
 
-// reportUnread counts such a request, and any other that the gateway has failed before it knew the model.
+// reportUnread counts such a request, one with a revoked or expired API key, and any other that the gateway has failed before it knew the model.
 func (x *exchange) reportUnread(c *call) {
 	hasFailed := x.outcome.result == resultRejected && x.describeRefusal(c, outcomes.Refused).Intent == outcomes.Unintended
-	if !x.isRefusedUnread(c) && !hasFailed {
+	if !x.isRefusedUnread(c) && !hasFailed && !x.hasFormerKey {
 		return
 	}
 	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status), Refusal: x.describeRefusal(c, outcomes.Refused)}

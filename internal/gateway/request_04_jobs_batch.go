@@ -317,7 +317,7 @@ func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v 
 		if f.Unknown {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A usage limit currently applies, and this gateway cannot count the requests in this batch."}
 		}
-		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}, a, r)
+		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no), cause: findLimitCause(no)}
@@ -329,14 +329,14 @@ func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v 
 
 // takeShared reserves in buckets. If several gateways share the limit, it waits for this
 // gateway's part, as admit does.
-func (j *jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
+func (j *jobStage) takeShared(c *call, buckets []bucket, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
 	x := j.x
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	for until := x.g.clock.Mono() + int64(longestShare); ; {
 		mono := x.g.clock.Mono()
 		a.Last = mono >= until
-		if grants, no, ok = x.g.takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
+		if grants, no, ok = x.g.takeAll(nil, buckets, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
 			return grants, no, ok
 		}
 		select {

@@ -10,7 +10,6 @@ import (
 	"andon/internal/domain/limit"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/spend"
-	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
@@ -210,10 +209,10 @@ func (l *limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, 
 		if l.spares(r) {
 			continue
 		}
-		buckets, spec, ask, in := l.ask(r, &c.req)
+		buckets, ask, in := l.ask(r, &c.req)
 		ask.Last = last && !r.Correction.IsSpendLimit() // Spend never settles for a smaller reservation.
 		ask.Grows = r.Correction.IsSpendLimit() && c.can.Rewrite
-		grants, no, ok := x.g.takeAll(l.grants, buckets, spec, now, ask, r, in)
+		grants, no, ok := x.g.takeAll(l.grants, buckets, now, ask, r, in)
 		if !ok {
 			l.grants = freeAll(l.grants, now)
 			if no.Share {
@@ -230,12 +229,12 @@ func (l *limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, 
 // one of the others.
 func (l *limitStage) longest(c *call, now int64, first *correction.Rule, no limit.Denial, others []*correction.Rule) (*correction.Rule, limit.Denial) {
 	for _, r := range others {
-		buckets, spec, ask, _ := l.ask(r, &c.req)
+		buckets, ask, _ := l.ask(r, &c.req)
 		if ask.Each || l.spares(r) {
 			continue
 		}
 		for _, b := range buckets {
-			_, more := l.x.g.limits.Look(b.key, spec, now, ask.Needs())
+			_, more := l.x.g.limits.Look(b.key, b.spec, now, ask.Needs())
 			if more = l.x.g.capWait(more, r); more.Wait > no.Wait {
 				first, no = r, no.And(more)
 			}
@@ -268,9 +267,9 @@ func tokens(metric string) bool {
 	return false
 }
 
-// ask returns the buckets in which a call counts under a rate rule, the limit, what to
+// ask returns the buckets in which a call counts under a rate rule, what to
 // reserve, and the estimated input tokens.
-func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
+func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Ask, int64) {
 	x := l.x
 	p := &r.Correction.Params
 	in, n := l.estimateWith(p.Metric, l.guessOutput())
@@ -285,11 +284,12 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 			buckets[i].key.Value += limit.TokenCounting
 		}
 	}
-	spec := limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}
 	if x.probe != nil {
-		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Counter()])
+		for i := range buckets {
+			buckets[i].spec.Limit = max(0, p.Maximum()-x.probe.Used[r.Counter()])
+		}
 	}
-	return buckets, spec, a, in
+	return buckets, a, in
 }
 
 // estimate returns what a call is expected to count: its input tokens, and the value for the
@@ -415,64 +415,3 @@ func (l *limitStage) tallies(metered bool) bool {
 
 // offersTools reports whether the answer may call tools.
 func (c *call) offersTools() bool { return c.req.Features&correction.Tools != 0 }
-
-// shadow counts what corrections in shadow mode would have done. A limit in shadow mode is
-// counted like a real one, but refuses nothing.
-func (l *limitStage) shadow(c *call, rl *ruleset.Ruleset) {
-	x := l.x
-	now := x.g.limits.Now(x.g.clock.Mono())
-	var ids []string
-	for _, r := range x.verdict.Shadow {
-		if autonomy.OnlySessions(r) {
-			continue // see enter
-		}
-		if x.signals.countsMatches() && r.Filter() != nil {
-			continue // see observeRequest
-		}
-		if r.Correction.Kind == correction.Rate && l.checkSpend(rl, r) == nil {
-			if l.spares(r) {
-				continue
-			}
-			buckets, spec, ask, in := l.ask(r, &c.req)
-			ask.Last = true
-			ok := false
-			if l.shadowGrants, _, ok = x.g.takeAll(l.shadowGrants, buckets, spec, now, ask, r, in); ok {
-				continue
-			}
-		}
-		ids = append(ids, r.Correction.ID)
-	}
-	l.recordShadows(c, ids)
-}
-
-// forgetShadows returns what shadow limits have reserved for a call that is decided again.
-func (l *limitStage) forgetShadows() {
-	now := l.x.g.limits.Now(l.x.g.clock.Mono())
-	l.shadowGrants = freeAll(l.shadowGrants, now)
-}
-
-// settleShadows settles what shadow limits have reserved for a call that has ended.
-func (l *limitStage) settleShadows() {
-	x := l.x
-	if len(l.shadowGrants) == 0 {
-		return
-	}
-	now := x.g.limits.Now(x.g.clock.Mono())
-	for i := range l.shadowGrants {
-		if g := &l.shadowGrants[i]; tokens(g.metric()) && (x.tally.unused || x.outcome.isRefusal()) {
-			g.Free(now)
-		} else {
-			l.settleGrant(g, now)
-		}
-	}
-}
-
-// recordShadows records that the shadow corrections with these ids would have refused or changed
-// the call.
-func (l *limitStage) recordShadows(c *call, ids []string) {
-	x := l.x
-	if len(ids) > 0 {
-		x.g.metrics.shadow.Add(float64(len(ids)))
-		x.recordDecision(c, "shadow", ids)
-	}
-}

@@ -12,6 +12,7 @@ import (
 // bucket is one of the counters in which a request counts under a rate correction.
 type bucket struct {
 	key   limit.Key
+	spec  limit.Spec
 	value string // the user or application, if the limit counts distinct ones
 	past  bool   // it holds counts that release 0.1 stored: they count, but nothing is added
 }
@@ -25,19 +26,41 @@ func distinct(metric string) bool { return metric == "distinct_users" || metric 
 // does not use up what other callers have. Requests without any of these share one bucket.
 func (g *Gateway) bucketsOf(r *correction.Rule, q *correction.Request) (all []bucket) {
 	c := r.Correction
+	if !c.IsBudget() {
+		return findBuckets(r.Counter(), "", c, q)
+	}
+	// If the clocks disagree about the month, the request counts in both, so a wrong clock renews no budget.
+	now, _ := g.clock.Span()
+	early, late := time.Unix(0, now.Early), time.Unix(0, now.Late)
+	all = findBuckets(c.NameCounter(early), correction.NameMonth(early), c, q)
+	if !late.Before(correction.FindMonthEnd(early)) {
+		all = append(all, findBuckets(c.NameCounter(late), correction.NameMonth(late), c, q)...)
+	}
+	return all
+}
+
+// findBuckets is bucketsOf for one name of the counter. month is empty unless the limit is a budget.
+func findBuckets(counter, month string, c *correction.Correction, q *correction.Request) (all []bucket) {
 	switch {
 	case c.Params.Per == "user":
 		for _, u := range countedUsers(q) {
-			own, past := limit.User(r.Counter(), u, q.Org, q.Key), limit.Key{Rule: r.Counter(), Value: u}
+			own, past := limit.User(counter, u, q.Org, q.Key), limit.Key{Rule: counter, Value: u}
 			if all = append(all, bucket{key: own}); own != past {
 				all = append(all, bucket{key: past, past: true})
 			}
 		}
 		if all == nil {
-			all = []bucket{{key: limit.Caller(r.Counter(), q.Key, q.Org)}}
+			all = []bucket{{key: limit.Caller(counter, q.Key, q.Org)}}
 		}
 	default:
-		all = []bucket{{key: bucketOf(r, q)}}
+		all = []bucket{{key: bucketOf(counter, c, q)}}
+	}
+	for i := range all {
+		b := &all[i]
+		b.spec = limit.Spec{Limit: c.Params.Maximum(), Window: time.Duration(c.Params.Window)}
+		if b.key.By == limit.ByValue {
+			b.spec.Limit = max(0, b.spec.Limit-c.Opening.Find(month, b.key.Value))
+		}
 	}
 	switch c.Params.Metric {
 	case "distinct_apps":
@@ -60,8 +83,8 @@ func (g *Gateway) bucketsOf(r *correction.Rule, q *correction.Request) (all []bu
 
 // bucketOf returns the bucket of a request under a limit that is not per user. IPv6 addresses
 // count by their /64 network, since one caller usually has all of its addresses.
-func bucketOf(r *correction.Rule, q *correction.Request) limit.Key {
-	c, value := r.Correction, ""
+func bucketOf(counter string, c *correction.Correction, q *correction.Request) limit.Key {
+	value := ""
 	switch c.Params.Per {
 	case "org":
 		value = q.Org
@@ -76,14 +99,14 @@ func bucketOf(r *correction.Rule, q *correction.Request) limit.Key {
 			value = q.IP.String()
 		}
 	case "model":
-		return limit.Key{Rule: r.Counter(), Value: q.CountedAs(c)}
+		return limit.Key{Rule: counter, Value: q.CountedAs(c)}
 	default:
-		return limit.Key{Rule: r.Counter()}
+		return limit.Key{Rule: counter}
 	}
 	if value == "" {
-		return limit.Caller(r.Counter(), q.Key, q.Org)
+		return limit.Caller(counter, q.Key, q.Org)
 	}
-	return limit.Key{Rule: r.Counter(), Value: value}
+	return limit.Key{Rule: counter, Value: value}
 }
 
 // countedUsers returns the users as whom a request counts, without differences in spelling. A
@@ -113,7 +136,7 @@ func appOf(q *correction.Request) string {
 }
 
 // takeAll reserves in every bucket or in none, and appends the reservations to to.
-func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
+func (g *Gateway) takeAll(to []grant, buckets []bucket, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
 	before := len(to)
 	for _, b := range buckets {
 		a.Value = b.value
@@ -122,10 +145,10 @@ func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int
 		ok := true
 		if b.past {
 			if !a.Each {
-				_, no = g.limits.Look(b.key, spec, now, a.Needs())
+				_, no = g.limits.Look(b.key, b.spec, now, a.Needs())
 			}
 			ok = no == limit.Denial{}
-		} else if got, no, ok = g.limits.Take(b.key, spec, now, a); ok {
+		} else if got, no, ok = g.limits.Take(b.key, b.spec, now, a); ok {
 			to = append(to, grant{got, r, input})
 		}
 		if !ok {
@@ -138,7 +161,7 @@ func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int
 	return to, limit.Denial{}, true
 }
 
-// capWait limits the waiting time to the end of a rate correction, and to one window: that is
+// capWait limits the waiting time to the end of a rate correction or of its month, and to one window: that is
 // counted in steps, so capacity may become free slightly later.
 func (g *Gateway) capWait(no limit.Denial, r *correction.Rule) limit.Denial {
 	c := r.Correction
@@ -149,7 +172,17 @@ func (g *Gateway) capWait(no limit.Denial, r *correction.Rule) limit.Denial {
 		now, _ := g.clock.Span()
 		no.Wait = min(no.Wait, max(c.ExpiresAt.Sub(time.Unix(0, now.Early)), time.Second))
 	}
+	if c.IsBudget() {
+		no.Wait = min(no.Wait, g.measureRestOfMonth())
+	}
 	return no
+}
+
+// measureRestOfMonth returns the time until budgets start again.
+func (g *Gateway) measureRestOfMonth() time.Duration {
+	now, _ := g.clock.Span()
+	early := time.Unix(0, now.Early)
+	return correction.FindMonthEnd(early).Sub(early)
 }
 
 // listBuckets returns the buckets in which a limit counts the request. After a failover, a limit per model also

@@ -28,9 +28,13 @@ func (l *limitStage) rateHeaders(h http.Header) {
 		if !ok {
 			continue
 		}
-		buckets, spec, _, _ := l.ask(r, &x.call.req)
+		buckets, _, _ := l.ask(r, &x.call.req)
 		for _, b := range buckets {
-			s, _ := x.g.limits.Look(b.key, spec, now, 0)
+			s, _ := x.g.limits.Look(b.key, b.spec, now, 0)
+			if r.Correction.IsBudget() {
+				s.Limit = r.Correction.Params.Maximum()
+				s.Reset = x.g.measureRestOfMonth()
+			}
 			if api.RateResetAt {
 				tell(h, &names, s, x.g.clock.Now().Add(s.Reset).UTC().Format(time.RFC3339))
 			} else {

@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/limit"
+	"andon/internal/domain/record"
 	"andon/internal/domain/spend"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
@@ -34,6 +35,19 @@ func (x *exchange) cost(t spend.Tariff, input int64) (dollars float64) {
 		dollars, _ = t.Cost(u, input)
 	}
 	return dollars
+}
+
+// charge returns what a request that has ended has used and cost, for signals and metrics.
+func (x *exchange) charge(c *call) spend.Charge {
+	u, isBilled := x.billedUsage()
+	tariff := x.tariff(c.model)
+	estimate := x.estimateInput(c)
+	wasServed := x.outcome.class == record.Served || x.outcome.class == record.Fallback
+	hasUsed := u.Input+u.Output+estimate > 0 || tariff.Basis == spend.Requests && wasServed
+	if !isBilled || !hasUsed || x.rt.Op == wire.OpCountTokens || x.rt.Answers {
+		return spend.Charge{}
+	}
+	return tariff.Charge(u, estimate)
 }
 
 // settleGrant replaces one reservation by what the request has used.

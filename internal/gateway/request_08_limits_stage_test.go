@@ -64,7 +64,7 @@ func TestLimitStage_ReservesAnEstimate(t *testing.T) {
 	for metric, want := range map[string]string{"requests": limit.TokenCounting, "distinct_apps": ""} {
 		x := r.chat("", limitPerHour(metric, 5))
 		countTokens(x)
-		buckets, _, _, _ := x.limits.ask(x.verdict.Limits[0], &x.call.req)
+		buckets, _, _ := x.limits.ask(x.verdict.Limits[0], &x.call.req)
 		r.check("the bucket for counting tokens under "+metric, buckets[0].key.Value, want)
 	}
 }

@@ -278,10 +278,10 @@ func TestBucketsAreNotMultiplied(t *testing.T) {
 func TestAnUpgradeFreesNoUser(t *testing.T) {
 	t.Parallel()
 	g := &Gateway{limits: limit.New()}
-	c := correction.Correction{ID: "c-1", Params: correction.Params{Per: "user", Metric: "requests"}}
+	c := correction.Correction{ID: "c-1", Params: correction.Params{Per: "user", Metric: "requests", Limit: new(int64(2)), Window: correction.Window(time.Hour)}}
 	spec, past := limit.Spec{Limit: 2, Window: time.Hour}, limit.Key{Rule: "c-1", Value: "u-17"}
 	take := func(org string) bool {
-		_, _, ok := g.takeAll(nil, g.bucketsOf(&correction.Rule{Correction: &c}, &correction.Request{Org: org, Users: []string{"U-17"}}), spec, 1, limit.Ask{N: 1, Last: true}, &correction.Rule{Correction: &c}, 0)
+		_, _, ok := g.takeAll(nil, g.bucketsOf(&correction.Rule{Correction: &c}, &correction.Request{Org: org, Users: []string{"U-17"}}), 1, limit.Ask{N: 1, Last: true}, &correction.Rule{Correction: &c}, 0)
 		return ok
 	}
 	for _, want := range []bool{true, true, false} {

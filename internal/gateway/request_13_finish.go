@@ -210,7 +210,7 @@ func (x *exchange) finish() {
 	}
 	x.outcome.trouble = x.findTrouble(c)
 	x.countResponse(c)
-	if (x.unknown != nil || x.recordsFormerKey) && x.outcome.result == resultRejected && x.outcome.status < http.StatusInternalServerError {
+	if (x.unknown != nil || x.hasFormerKey) && x.outcome.result == resultRejected && x.outcome.status < http.StatusInternalServerError {
 		x.outcome.class = record.Refused // The gateway could not pass the request on, so no provider has failed.
 	}
 	if !x.guardrail.isRecorded() {

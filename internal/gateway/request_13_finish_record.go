@@ -18,13 +18,15 @@ func (g *Gateway) userOf(c *call) string {
 // reportRequest records a request that has ended, if it was decided or is part of the report, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
 	x.reportAssumedRates(c.model)
-	recorded, exported := (c.asked != nil || x.unknown != nil || x.isRefusedUnread(c) || x.recordsFormerKey) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
+	recorded, exported := (c.asked != nil || x.unknown != nil || x.isRefusedUnread(c) || x.hasFormerKey) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
 	if !recorded && !exported {
 		return
 	}
 	r := x.summarize(c)
 	if recorded {
 		x.addToRecord(&r)
+	}
+	if recorded && !r.IsOnlyCounted {
 		x.signals.noteTraits(c, &r)
 	}
 	if exported {
@@ -55,9 +57,10 @@ func (x *exchange) summarize(c *call) record.Call {
 	if u := x.unknown; u != nil {
 		r.Code, r.Name = u.code, u.name
 	}
-	if x.isRefusedUnread(c) {
+	if x.isRefusedUnread(c) || x.hasFormerKey && r.Name == "" {
 		r.Name = unknownModelName
 	}
+	r.IsOnlyCounted = x.hasFormerKey && !x.recordsFormerKey
 	if c.asked == nil {
 		return r
 	}

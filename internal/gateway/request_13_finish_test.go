@@ -116,7 +116,7 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 func useUpLimits(g *Gateway) {
 	g.current.Load().Policy.Each(func(r *correction.Rule) bool {
 		if p := r.Correction.Params; p.Limit != nil {
-			key := bucketOf(r, &correction.Request{Org: "acme", Key: "k-1"})
+			key := bucketOf(r.Counter(), r.Correction, &correction.Request{Org: "acme", Key: "k-1"})
 			g.limits.Reserve(key, limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, g.limits.Now(g.clock.Mono()), 1, false)
 		}
 		return true

@@ -104,7 +104,7 @@ var CreateKey = declare[api.NewKey, api.Key](Spec{
 	Route:       "POST /keys",
 	ID:          "createKey",
 	Summary:     "Create an API key for a caller. The secret is shown only once",
-	Permission:  allow("key.create", Administrators),
+	Permission:  mayCreateKeys,
 	AcceptsWait: true,
 	Status:      http.StatusCreated,
 	Returns:     "The API key, with its secret",
@@ -115,6 +115,19 @@ var ListKeys = declare[None, api.KeyList](Spec{
 	ID:         "listKeys",
 	Summary:    "List callers' API keys, without their secrets",
 	Permission: mayReadKeys,
+	Params:     []Param{text("org", "only the keys of this organization", 10_000)},
+})
+
+// RotateKey needs the permission to create keys, because its caller gets a working secret.
+var RotateKey = declare[api.KeyRotation, api.Key](Spec{
+	Route:       "POST /keys/{id}/rotate",
+	ID:          "rotateKey",
+	Summary:     "Give an API key a new secret, which is shown only once",
+	Details:     "The key keeps its ID, so its restrictions, budgets and history stay. Without an overlap, the old secret and its running requests end at once.",
+	Permission:  mayCreateKeys,
+	Params:      []Param{keyID},
+	AcceptsWait: true,
+	Returns:     "The API key, with its new secret",
 })
 
 var GetKey = declare[None, api.Key](Spec{
@@ -130,6 +143,7 @@ var RevokeKey = declare[None, api.Key](Spec{
 	Route:      "DELETE /keys/{id}",
 	ID:         "revokeKey",
 	Summary:    "Revoke an API key",
+	Details:    "If you name the key by a secret that a rotation has replaced, only that secret ends.",
 	Permission: allow("key.revoke", Actors),
 	Params: []Param{
 		keyID,
@@ -203,3 +217,5 @@ var GetCorrectionPolicy = declare[None, api.CorrectionPolicy](Spec{
 	Open:    true,
 	Returns: "The terms for callers",
 })
+
+var mayCreateKeys = allow("key.create", Administrators)

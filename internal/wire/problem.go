@@ -91,6 +91,8 @@ func (p *Problem) Message() string {
 		say(sentence(cmp.Or(p.Detail, p.Title, p.Code)))
 	}
 	switch {
+	case !p.RenewsAt.IsZero():
+		say("The budget starts again at ", timeText(p.RenewsAt), ".")
 	case p.RetryAfter > time.Minute && !p.Retry && p.Status == 429:
 		say("The limit will allow more requests in ", wait(p.RetryAfter), ".")
 	case p.RetryAfter > 0 && p.Retry: // else the time is only in the fields, for programs

@@ -280,6 +280,7 @@ type Problem struct {
 	Unscoped     bool   // the correction applies to all requests, so the message omits Scope
 	Reason       string // the public reason
 	ReviewBy     time.Time
+	RenewsAt     time.Time // when a budget starts again
 	EndsAt       time.Time // when the correction is set to end; the message has it instead of ReviewBy
 	Reversible   bool
 	Fallback     string

@@ -64,6 +64,8 @@ var questions = []question{
 // unreported says, for each other function that asks gateways, why no gap can be taken for an answer.
 var unreported = map[string]string{
 	"containment.askGateways":    "A gap makes the counts unknown, which TestCampaign_CountsAreUnknownWithoutAGateway tests.",
+	"containment.findNovelties":  "The count that follows it has the same gap, which turns the advice into a preview.",
+	"limits.askGateways":         "A gap marks the use as incomplete, which TestLimit_WithAShortWindowShowsItsUse tests.",
 	"preview.AddDetectorTest":    "It only adds a warning to a preview, which names its own gaps.",
 	"preview.addHit":             "It only adds recipients to those of the table of usage, and passes its gaps on to the notice.",
 	"preview.askAboutScripts":    "It looks for doubts, and an incomplete round clears none.",

@@ -16,6 +16,13 @@ import (
 // restoreWithoutGateways puts back an earlier data folder, after all gateways have gone with their disks.
 func restoreWithoutGateways(t *testing.T, in *apptest.Installation, backup string) {
 	in.RemoveGateway("gateway-1")
+	restoreBackup(t, in, backup)
+	in.LaunchGateway()
+	time.Sleep(2 * time.Minute)
+}
+
+// restoreBackup puts back an earlier data folder.
+func restoreBackup(t *testing.T, in *apptest.Installation, backup string) {
 	in.EditControlData(func(folder string) {
 		must(t, os.RemoveAll(folder))
 		must(t, os.CopyFS(folder, os.DirFS(backup)))
@@ -26,8 +33,6 @@ func restoreWithoutGateways(t *testing.T, in *apptest.Installation, backup strin
 			return os.Chmod(path, 0o600)
 		}))
 	})
-	in.LaunchGateway()
-	time.Sleep(2 * time.Minute)
 }
 
 func TestRestore_AppliesLaterRestrictionsAgainWithoutAGateway(t *testing.T) {

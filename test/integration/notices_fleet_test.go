@@ -210,7 +210,7 @@ func TestCustomers_OfPostmortemAndLookBackOutlastARollingUpdate(t *testing.T) {
 			t.Errorf("the postmortem counts %+v", served)
 		}
 		for flags, want := range map[string]string{
-			"--model sim-large":     `VERSIONS\nglobex +1 +20 +20 .*\nacme +1 +6 +6 .*\nThe period`,
+			"--model sim-large":     `VERSIONS\nglobex +1 +20 +20 .*\nacme +1 +6 +6 .*\nTotal: 26 requests\.\nThe period`,
 			"--org initech":         `VERSIONS\ninitech +k-\d +2 +2 .*\nThe period`,
 			"--until 3d":            `No requests were counted`,
 			"--model sim-lareg":     `Check the name`,

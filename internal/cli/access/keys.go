@@ -17,7 +17,7 @@ import (
 )
 
 func (c *command) keysCmd() *cobra.Command {
-	cmd := term.Noun(kinds.APIKey, "keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
+	cmd := term.Noun(kinds.APIKey, "keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRotateCmd(), c.keysRevokeCmd())
 	term.OfferListAndShow(cmd, "API keys")
 	term.AcceptNames(cmd, ops.Call(ops.ListKeys), "user", "org")
 	return cmd
@@ -105,17 +105,21 @@ func holder(k *api.Key) string {
 }
 
 func (c *command) keysListCmd() *cobra.Command {
-	return &cobra.Command{
+	var org string
+	cmd := &cobra.Command{
 		Use: "list", Short: "List API keys, without their secrets", Args: cobra.NoArgs,
-		Example: "  andon keys list",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listKeys(cmd) },
+		Example: "  andon keys list\n  andon keys list --org acme",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listKeys(cmd, org) },
 	}
+	cmd.Flags().StringVar(&org, "org", "", "only the keys of this organization")
+	term.MustNotBeEmpty(cmd, "org")
+	return cmd
 }
 
-func (c *command) listKeys(cmd *cobra.Command) error {
-	return term.List(c.Command, cmd, ops.Call(ops.ListKeys), term.Listing[api.KeyList, api.Key]{
+func (c *command) listKeys(cmd *cobra.Command, org string) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListKeys).With("org", org), term.Listing[api.KeyList, api.Key]{
 		Items: func(list *api.KeyList) *[]api.Key { return &list.Keys },
-		Head:  []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE"},
+		Head:  []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE", "LAST USED"},
 		Row:   c.formatKeyRow,
 	})
 }
@@ -128,11 +132,16 @@ func (c *command) formatKeyRow(k *api.Key) []string {
 	case !k.ExpiresAt.IsZero():
 		ends = words.Until(k.ExpiresAt, c.Now())
 	}
-	return []string{k.ID, k.Org, term.Dash(k.User), term.Dash(k.Tier), term.Dash(strings.Join(k.Attributes, " ")), ends, term.Dash(k.Surface)}
+	used := "-"
+	if !k.LastUsed.IsZero() {
+		used = words.Until(k.LastUsed, c.Now())
+	}
+	return []string{k.ID, k.Org, term.Dash(k.User), term.Dash(k.Tier), term.Dash(strings.Join(k.Attributes, " ")), ends, term.Dash(k.Surface), used}
 }
 
 // revokeOptions are the flags of andon keys revoke.
 type revokeOptions struct {
+	org      string
 	reason   string
 	incident string
 	wait     string
@@ -145,11 +154,14 @@ func (c *command) keysRevokeCmd() *cobra.Command {
 		Long: `Revoke API keys. Gateways end the keys' running requests and refuse new ones.
 
 Name a key by its ID or by its secret, for example if you found the secret in a public place. You
-can also name a user or organization that has only one key.`,
+can also name a user or organization that has only one key, or revoke all keys of an organization
+with --org. A secret that a rotation has replaced ends alone, and its key keeps working.`,
 		Example: `  andon keys revoke k-4 --reason "found on a public site"
-  andon keys revoke initech --reason "the contract has ended"`,
+  andon keys revoke --org initech --reason "the contract has ended"`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.revokeKeys(cmd, args, o) },
 	}
+	cmd.Flags().StringVar(&o.org, "org", "", "revoke all API keys of this organization")
+	term.MustNotBeEmpty(cmd, "org")
 	cmd.Flags().StringVar(&o.reason, "reason", "", "reason for revoking the keys, recorded in the audit log")
 	cmd.Flags().StringVar(&o.incident, "incident", "", "`ID` of the incident that this contains; also works for a key that is already revoked")
 	term.AddWait(cmd, &o.wait)
@@ -157,12 +169,20 @@ can also name a user or organization that has only one key.`,
 }
 
 func (c *command) revokeKeys(cmd *cobra.Command, args []string, o revokeOptions) error {
-	if len(args) == 0 {
+	if len(args) == 0 && o.org == "" {
 		return term.Usagef(words.ListKeys.With(), "Give the ID of the API key to revoke.")
+	}
+	if len(args) > 0 && o.org != "" {
+		return term.Usagef(words.ListKeys.With("--org", o.org), "Name either some API keys, or an organization with --org.")
 	}
 	cl, limit, err := c.Waiter(o.wait)
 	if err != nil {
 		return err
+	}
+	if o.org != "" {
+		if args, err = listUnrevokedKeys(cmd.Context(), cl, o.org); err != nil {
+			return err
+		}
 	}
 	sent := time.Now()
 	var revoked []api.Key
@@ -183,6 +203,20 @@ func (c *command) revokeKeys(cmd *cobra.Command, args []string, o revokeOptions)
 	return err
 }
 
+// listUnrevokedKeys returns the IDs of an organization's keys. Having none is an error, because the name may be mistyped.
+func listUnrevokedKeys(ctx context.Context, cl *term.Client, org string) (ids []string, err error) {
+	list, err := term.Do(ctx, cl, ops.Call(ops.ListKeys).With("org", org))
+	for _, key := range list.Keys {
+		if key.RevokedAt.IsZero() {
+			ids = append(ids, key.ID)
+		}
+	}
+	if err == nil && len(ids) == 0 {
+		return nil, term.Usagef(words.ListKeys.With(), "The organization %q has no API key that could be revoked. Check its name.", org)
+	}
+	return ids, err
+}
+
 // awaitRevocation waits until every gateway refuses a revoked key, and prints the result.
 func (c *command) awaitRevocation(ctx context.Context, cl *term.Client, k *api.Key, sent time.Time, wait time.Duration) error {
 	pending, hope, err := c.awaitKey(ctx, cl, k, sent.Add(wait))
@@ -199,12 +233,18 @@ func (c *command) awaitRevocation(ctx context.Context, cl *term.Client, k *api.K
 			Pending []string `json:"pending,omitempty"`
 		}{k, true, pending}), err)
 	}
-	c.Printf("Revoked API key %s.\n", k.ID)
+	refused := "key"
+	if k.RevokedAt.IsZero() && !k.RotatedAt.IsZero() {
+		refused = "old secret"
+		c.Printf("Revoked an old secret of API key %s. Its current secret keeps working.\n", k.ID)
+	} else {
+		c.Printf("Revoked API key %s.\n", k.ID)
+	}
 	if len(pending) > 0 {
 		c.Points(k.Effect)
 		c.Missing(pending, hope, wait)
 	} else {
-		c.Printf("Every connected gateway now refuses the key.\n")
+		c.Printf("Every connected gateway now refuses the %s.\n", refused)
 	}
 	return err
 }

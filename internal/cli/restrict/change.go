@@ -143,6 +143,9 @@ func describeChange(v *api.Correction, id string, verb words.Verb, now time.Time
 		if !v.ReviewBy.IsZero() {
 			o.Result += " The next reminder is " + words.Until(v.ReviewBy, now) + "."
 		}
+		if v.NoReminder {
+			o.Result += " It gets no further reminders."
+		}
 	default:
 		o.Result = "Updated " + subject
 	}

@@ -21,6 +21,8 @@ import (
 
 // options are the flags that every correction verb has.
 type options struct {
+	keepsScope bool // The limit takes its scope from the one that it replaces.
+
 	scope                          ScopeFlags
 	texts                          correction.Correction // only its text fields are set
 	idempotency                    string
@@ -43,7 +45,7 @@ func (o *options) add(cmd *cobra.Command) {
 		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
 	}
 	f.StringVar(&o.lasting, "for", "", "how long the correction lasts, such as 2h or 7d (default: until you lift it)")
-	cmd.Flags().StringVar(&o.reviewIn, "remind-in", "", "when to ask whether the correction is still needed, such as 2h (default 24h without --for)")
+	cmd.Flags().StringVar(&o.reviewIn, "remind-in", "", "when to ask whether the correction is still needed, such as 2h, or never (default 24h without --for; never for a budget)")
 	f.StringVar(&o.start, "start", "", "when the correction starts, such as 10m or \"tomorrow 12:00\" (default: now)")
 	f.Var(&term.ShareValue{To: &o.share, Flag: "share"}, "share", "restrict only a fixed sample of the callers in scope, such as 0.1 or 10%")
 	f.BoolVar(&o.shadow, "shadow", false, "only count the requests that would be affected, without restricting them")
@@ -121,6 +123,11 @@ func (c *command) runDraft(cmd *cobra.Command, v *verb, o *options, d *term.Draf
 	if err != nil {
 		return err
 	}
+	if o.keepsScope {
+		if err := copyReplacedLimit(ctx, cl, d); err != nil {
+			return err
+		}
+	}
 	if o.preview {
 		return c.preview(cmd, cl, d, o.glass)
 	}
@@ -171,10 +178,12 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 		}
 		all.Models = append(all.Models, model)
 	}
-	scope, except, err := o.scope.Scopes()
-	if id, replaces := p["instead_of"].(string); replaces && !o.scope.reached().All && !term.Given(o.scope.reached()) {
-		return nil, term.Usagef(words.ShowCorrection.On(id), "To replace %s, repeat its scope, its --per and its window.", id)
+	_, replaces := p["instead_of"]
+	if replaces && !o.scope.reached().All && !term.Given(o.scope.reached()) {
+		o.keepsScope = true
+		o.scope.reached().All = true // A placeholder, so that the exceptions can be read.
 	}
+	scope, except, err := o.scope.Scopes()
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +215,8 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 			return nil, err
 		}
 	}
-	if o.reviewIn != "" {
+	d.NoReminder = o.reviewIn == noReminder
+	if o.reviewIn != "" && !d.NoReminder {
 		if d.ReviewIn, err = term.Lasting("--remind-in", o.reviewIn); err != nil {
 			return nil, err
 		}

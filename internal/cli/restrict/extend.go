@@ -29,7 +29,7 @@ Both durations count from now. You cannot move the expiry earlier; lift the corr
 		RunE: func(cmd *cobra.Command, args []string) error { return c.extend(cmd, args, &o) },
 	}
 	cmd.Flags().StringVar(&o.duration, "for", "", "time from now until the correction expires, such as 4h")
-	cmd.Flags().StringVar(&o.remindIn, "remind-in", "", "time from now until Andon asks whether the correction is still needed, such as 7d")
+	cmd.Flags().StringVar(&o.remindIn, "remind-in", "", "time from now until Andon asks whether the correction is still needed, such as 7d, or never")
 	term.AddReason(cmd, &o.reason)
 	addPreview(cmd, &o.preview)
 	term.AddWait(cmd, &o.wait)
@@ -51,7 +51,8 @@ func (c *command) extend(cmd *cobra.Command, args []string, o *extendOptions) er
 			return err
 		}
 	}
-	if o.remindIn != "" {
+	body.NoReminder = o.remindIn == noReminder
+	if o.remindIn != "" && !body.NoReminder {
 		body.ReviewIn, err = term.Lasting("--remind-in", o.remindIn)
 		if err != nil {
 			return err
@@ -59,6 +60,9 @@ func (c *command) extend(cmd *cobra.Command, args []string, o *extendOptions) er
 	}
 	if !o.preview {
 		return c.changeOne(cmd.Context(), words.Extend, args[0], ops.Send(ops.ExtendCorrection, body, args[0]), &o.changeOptions)
+	}
+	if body.NoReminder && body.For == 0 {
+		return term.Usagef("", "--remind-in never changes nothing for callers, so it has no preview. Leave out --preview.")
 	}
 	ask := api.ChangeAsk{Do: "extend", For: body.For}
 	if body.ReviewIn > 0 { // A preview changes nothing, so this machine's clock will do.
@@ -78,3 +82,6 @@ func explainExtendArguments(cmd *cobra.Command, args []string, o *extendOptions)
 	}
 	return term.Misusef(cmd, "Specify the ID of exactly one correction to extend.")
 }
+
+// noReminder is the value of --remind-in that makes a correction standing policy.
+const noReminder = "never"

@@ -35,11 +35,16 @@ that only count tokens have a separate counter.
 
 --spend counts US dollars at the prices in gateway.models, and refuses requests that have no price.
 
+A limit per month is a budget. It counts the calendar month in UTC, starts from what its callers
+have already used, and alerts at 80%.
+
 Without --per, all callers in scope share one limit. With --per user, key, org or ip, each gets its
 own. If that value is unknown, the request counts toward its API key, or else its organization.`,
 		example: `  andon limit --requests 10/1m --per key --all --reason "load"
   andon limit sim-large --output-tokens 5000/1h --per user --reason "abuse"
   andon limit --spend 50/1d --per key --all --reason "cap the cost of a stolen key"
+  andon limit org=acme --spend 500/month --reason "team budget"
+  andon limit --spend 800/month --instead-of c-4 --reason "larger team"
   andon limit --concurrent 4 --per org org=acme --reason "runaway agent"
   andon limit --metric tool_calls --limit 100 --window 1d --per user --all --reason "scripts"`,
 		flags:  l.add,
@@ -60,17 +65,17 @@ func (l *limitFlags) add(cmd *cobra.Command) {
 		if m.metric == "concurrent" {
 			example = "maximum number of requests that run at the same time"
 		} else if m.metric == correction.MetricSpend {
-			example = "maximum US dollars per time window, such as 50/1d"
+			example = "maximum US dollars per time window, such as 50/1d or 500/month"
 		}
 		f.StringVar(&l.short[i], m.flag, "", example)
 		term.MustNotBeEmpty(cmd, m.flag)
 	}
 	f.StringVar(&l.metric, "metric", "", "what to count, such as requests; use with --limit and --window")
 	f.StringVar(&l.most, "limit", "", "maximum amount of --metric per window")
-	f.StringVar(&l.window, "window", "", "length of the sliding window for --metric, from 1s to 31d")
+	f.StringVar(&l.window, "window", "", "length of the sliding window for --metric, from 1s to 31d, or month")
 	f.StringVar(&l.per, "per", "", "count separately for each user, org, key, ip or model (default global: one shared count)")
 	f.StringVar(&l.exceed, "on-exceed", "", "what to do with requests over the limit: reject (default) or queue")
-	f.StringVar(&l.insteadOf, "instead-of", "", "`ID` of a limit to replace, keeping what it has counted")
+	f.StringVar(&l.insteadOf, "instead-of", "", "`ID` of a limit to replace, keeping what it has counted; without a scope, also its scope and options")
 	term.MustNotBeEmpty(cmd, "per", "on-exceed", "instead-of")
 }
 

@@ -28,7 +28,7 @@ func TestActionRow_StatesALimitInWords(t *testing.T) {
 	var v api.Correction
 	v.Kind = correction.Rate
 	v.Scope.All = true
-	v.Params = correction.Params{Metric: "spend", Amount: "6.5", Window: correction.Duration(24 * time.Hour), Per: "org"}
+	v.Params = correction.Params{Metric: "spend", Amount: "6.5", Window: correction.Window(24 * time.Hour), Per: "org"}
 	if got := describeActionRow(&v); !strings.HasPrefix(got, "limit each organization to $6.50 a day") {
 		t.Error(got)
 	}

@@ -114,6 +114,7 @@ func (p correctionPage) terms() {
 		p.row("exercise", "This correction is part of an exercise and does not affect callers.")
 	}
 	p.row("Action", describeActionRow(v))
+	p.printUsage()
 	if f := v.Params.Filter; f != nil {
 		p.row("Prompt from", f.Like)
 		if f.ByName {

@@ -2,6 +2,10 @@ package status
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,25 +13,32 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/spend/reportfile"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
 // customerUsageCmd returns andon callers usage.
 func (c *command) customerUsageCmd() *cobra.Command {
-	var model, org, since, until string
+	var model, org, since, until, month, by, file string
 	cmd := &cobra.Command{
-		Use: "usage", Short: "List all organizations that used a model", Args: term.Exactly(0),
-		Long: `List all organizations that used a model, also through gateways that have left.
+		Use: "usage", Short: "List requests, tokens and spend by organization, API key or model", Args: term.Exactly(0),
+		Long: `List requests, tokens and spend, the most expensive row first. This includes gateways that have left.
 Totals are kept by hour for two days and by day after that, so the period can be longer than you ask for.`,
-		Example: "  andon callers usage --model sim-large --since 30d\n  andon callers usage --model sim-large --org acme",
+		Example: `  andon callers usage --month 2027-01 --by org,model --csv january.csv
+  andon callers usage --model sim-large --since 30d
+  andon callers usage --org acme`,
 	}
 	cmd.Flags().StringVar(&model, "model", "", "only requests for this model")
 	cmd.Flags().StringVar(&org, "org", "", "list the API keys of this organization")
 	cmd.Flags().StringVar(&since, "since", "", "start of the period, such as 7d (default: 30 days before its end)")
 	cmd.Flags().StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
+	cmd.Flags().StringVar(&month, "month", "", "a calendar month in UTC, such as 2027-01, instead of --since and --until")
+	cmd.Flags().StringVar(&by, "by", "", "group by org, key or model, or by several, such as org,model (default: org)")
+	cmd.Flags().StringVar(&file, "csv", "", "write the rows to this `FILE` for a spreadsheet, or with - to standard output")
+	term.MustNotBeEmpty(cmd, "month", "by", "csv")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		request := ops.Call(ops.GetCustomerUsage).With("model", model).With("org", org)
+		request := ops.Call(ops.GetCustomerUsage).With("model", model).With("org", org).With("month", month).With("by", by)
 		asked := map[string]time.Time{}
 		for _, flag := range []struct{ name, text string }{{"since", since}, {"until", until}} {
 			if flag.text == "" {
@@ -40,11 +51,63 @@ Totals are kept by hour for two days and by day after that, so the period can be
 			asked[flag.name] = at
 			request = request.With(flag.name, at.UTC().Format(time.RFC3339Nano))
 		}
+		if file != "" {
+			return c.saveCustomerUsage(cmd.Context(), request, file)
+		}
 		return term.Run(c.Command, cmd, request, func(v *api.CustomerUsage) error {
-			return c.printCustomerUsage(v, asked["since"], asked["until"])
+			c.printCustomerRows(v, by == "model")
+			c.Printf("%s\n", describeCountedPeriod(v, asked["since"], asked["until"]))
+			c.printUsageGaps(v)
+			return nil
 		})
 	}
 	return cmd
+}
+
+// saveCustomerUsage writes a report as CSV.
+func (c *command) saveCustomerUsage(ctx context.Context, request ops.Request[api.CustomerUsage], file string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	v, err := term.Do(ctx, cl, request)
+	if err != nil {
+		return err
+	}
+	data := reportfile.Encode(v.Customers)
+	if file == "-" {
+		_, err = c.Stdout.Write(data)
+		return err
+	}
+	if err := os.WriteFile(file, data, 0o600); err != nil {
+		return fmt.Errorf("cannot write the report: %w", err)
+	}
+	if c.Output == "json" {
+		return c.JSON(v)
+	}
+	c.Printf("Wrote %s to %s%s.\n", words.Plural(int64(len(v.Customers)), "row"), file, describeTotalSpend(&v.Total))
+	c.Printf("%s\n", describeCountedPeriod(&v, time.Time{}, time.Time{}))
+	c.printUsageGaps(&v)
+	return nil
+}
+
+// describeTotalSpend returns the end of a sentence about a report, or "" if its cost is unknown.
+func describeTotalSpend(t *api.CustomerTotal) string {
+	if t.Cost == nil {
+		return ""
+	}
+	return ", with a spend of " + describeSpend(t)
+}
+
+// describeSpend returns the cost of a row, and says if that lacks some requests.
+func describeSpend(t *api.CustomerTotal) string {
+	switch {
+	case t.Cost == nil:
+		return "unknown"
+	case t.Unpriced > 0:
+		return "at least " + words.Cost(*t.Cost)
+	}
+	return words.Cost(*t.Cost)
 }
 
 // formatUsageTime returns a time to the second, because many requests fit into a minute.
@@ -67,19 +130,37 @@ func describeCountedPeriod(v *api.CustomerUsage, since, until time.Time) string 
 	return text + "\nThat period " + strings.Join(excess, " and ") + " than you asked for, because totals are kept by hour or by day."
 }
 
-// printCustomerUsage prints every customer, and then the period and its gaps.
-func (c *command) printCustomerUsage(v *api.CustomerUsage, since, until time.Time) error {
-	rows := [][]string{{"ORG", "API KEYS", "REQUESTS", "SERVED", "VERSIONS"}}
-	for _, t := range v.Customers {
-		keys := cmp.Or(t.Key, words.Number(int64(t.Keys)))
-		rows = append(rows, []string{cmp.Or(t.Org, "(unknown)"), keys, words.Number(t.Requests), words.Number(t.Served), cmp.Or(strings.Join(t.Versions, ", "), "-")})
-	}
+// printCustomerRows prints every row of a report, and their sum.
+func (c *command) printCustomerRows(v *api.CustomerUsage, isOnlyByModel bool) {
 	if len(v.Customers) == 0 {
 		c.Printf("No requests were counted.\n")
-	} else {
-		term.Table(c.Stdout, rows)
+		return
 	}
-	c.Printf("%s\n", describeCountedPeriod(v, since, until))
+	rows := [][]string{{"ORG", "API KEYS", "MODEL", "REQUESTS", "SERVED", "INPUT", "OUTPUT", "SPEND", "VERSIONS"}}
+	for i := range v.Customers {
+		t := &v.Customers[i]
+		rows = append(rows, []string{
+			cmp.Or(t.Org, "(unknown)"), cmp.Or(t.Key, words.Number(int64(t.Keys))), term.Dash(t.Model), words.Number(t.Requests), words.Number(t.Served),
+			words.Number(t.InputTokens), words.Number(t.OutputTokens), describeSpend(t), cmp.Or(strings.Join(t.Versions, ", "), "-"),
+		})
+	}
+	if !slices.ContainsFunc(v.Customers, func(t api.CustomerTotal) bool { return t.Model != "" }) {
+		dropColumns(rows, "MODEL")
+	}
+	if isOnlyByModel {
+		dropColumns(rows, "ORG")
+	}
+	term.Table(c.Stdout, rows)
+	if len(v.Customers) > 1 {
+		c.Printf("Total: %s%s.\n", words.Plural(v.Total.Requests, "request"), describeTotalSpend(&v.Total))
+	}
+}
+
+// printUsageGaps says what a report lacks, or has only estimated.
+func (c *command) printUsageGaps(v *api.CustomerUsage) {
+	if text := v.Total.DescribeCosts(); text != "" {
+		c.Printf("%s\n", text)
+	}
 	if !v.CompleteSince.IsZero() {
 		c.Printf("The totals are complete only since %s.\n", formatUsageTime(v.CompleteSince))
 	}
@@ -94,5 +175,4 @@ func (c *command) printCustomerUsage(v *api.CustomerUsage, since, until time.Tim
 		}
 		c.PrintWarning("The totals may omit some requests from gateway %s%s, because %s.", gap.Gateway, when, term.Prose(gap.Why))
 	}
-	return nil
 }

@@ -30,7 +30,9 @@ func listEntries(corrections []api.Correction) (entries []stoprows.Entry) {
 	for i := range corrections {
 		v := &corrections[i]
 		if !v.CurrentStatus.Ended() {
-			entries = append(entries, stoprows.Entry{ID: v.ID, Assessment: v.Assessment, StopsModels: stoprows.StopsModels(&v.Correction)})
+			entry := stoprows.Entry{ID: v.ID, Assessment: v.Assessment, StopsModels: stoprows.StopsModels(&v.Correction)}
+			entry.IsBudget = v.IsBudget() && !v.CurrentStatus.Scheduled()
+			entries = append(entries, entry)
 		}
 	}
 	return entries

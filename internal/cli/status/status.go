@@ -94,6 +94,7 @@ func (c *command) showStatus(ctx context.Context, watch, showAll bool, from stri
 		return c.JSON(whole)
 	}
 	read := c.readForScreen
+	foldsBudgets := !showAll
 	if showAll || !c.Terminal { // A script or a saved file cannot ask for the rest.
 		showAll = true
 		read = c.readForTable
@@ -102,7 +103,13 @@ func (c *command) showStatus(ctx context.Context, watch, showAll bool, from stri
 	if err != nil {
 		return err
 	}
-	c.printStatus(s, showAll, fetchSetup(ctx, cl, s))
+	setup := fetchSetup(ctx, cl, s)
+	if foldsBudgets && s.Budgets != nil { // There can be hundreds, and one line sums them up.
+		s.Corrections = slices.DeleteFunc(s.Corrections, func(v api.Correction) bool {
+			return v.IsBudget() && !v.CurrentStatus.Scheduled() && stoprows.RankAssessment(v.Assessment) == stoprows.Other
+		})
+	}
+	c.printStatus(s, showAll, setup)
 	return nil
 }
 

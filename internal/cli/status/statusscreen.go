@@ -36,6 +36,9 @@ func (c *command) printStatus(v *status, showsAll bool, setup api.Setup) {
 		s.addCorrections(v.Corrections, v.Summary)
 		s.addTexts(s.addSection(section{weight: 4, isApart: true}), "", describeEnforcement(&v.overview)...)
 	}
+	if v.Budgets != nil {
+		s.addTexts(s.addSection(section{weight: 5}), "", v.Budgets.Describe())
+	}
 	s.addRecentRequests(v)
 	s.addNextStep(chooseNext(items), v.Outages)
 	s.addSetup(setup, len(v.Corrections) > 0)

@@ -99,7 +99,7 @@ func dayNamed(name string, now time.Time) (days int, weekly, ok bool) {
 }
 
 // ReadRate parses a number in a window of time: "10/1m", "10/min", "100/hour", "1000 per day".
-func ReadRate(s string) (n int64, window correction.Duration, ok bool) {
+func ReadRate(s string) (n int64, window correction.Window, ok bool) {
 	number, per, ok := strings.Cut(s, "/")
 	if !ok {
 		number, per, ok = strings.Cut(s, " per ")
@@ -108,8 +108,8 @@ func ReadRate(s string) (n int64, window correction.Duration, ok bool) {
 	if err != nil || !ok {
 		return 0, 0, false
 	}
-	if window, err = correction.ParseDuration(per); err != nil {
-		window, err = correction.ParseDuration("1" + strings.TrimSpace(per))
+	if window, err = correction.ParseWindow(per); err != nil {
+		window, err = correction.ParseWindow("1" + strings.TrimSpace(per))
 	}
 	return n, window, err == nil
 }

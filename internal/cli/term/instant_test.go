@@ -13,7 +13,7 @@ func TestRatesAsPeopleWriteThem(t *testing.T) {
 			t.Errorf("ReadRate(%q) = %d, %s, %v; want 10, %s", in, n, window, ok, want)
 		}
 	}
-	for _, in := range []string{"", "10", "/min", "ten/min", "10/", "10/M", "10/month", "1.5/min", "10/1"} {
+	for _, in := range []string{"", "10", "/min", "ten/min", "10/", "10/M", "10/2months", "1.5/min", "10/1"} {
 		if n, window, ok := ReadRate(in); ok {
 			t.Errorf("ReadRate(%q) = %d, %s; want an error", in, n, window)
 		}

@@ -123,6 +123,7 @@ var Pages = []Page{
 	{"setup", "/setup"},
 	{"invitation", "/invitation"},
 	{"settings-keys", "/settings/keys"},
+	{"settings-key-rotate", "/settings/keys/k-1/rotate"},
 	{"settings-key-revoke", "/settings/keys/k-1/revoke"},
 	{"settings-organizations", "/settings/organizations"},
 	{"settings-contacts", "/settings/contacts?org=acme"},

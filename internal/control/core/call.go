@@ -30,9 +30,10 @@ type Call struct {
 
 	IsBatch bool // see ops.Spec.Batch
 
-	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
-	pasted []string                   // keys whose secrets the request contained
-	action string                     // of the route that serves the request; see Irreversible
+	KeyOf        func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
+	pasted       []string                   // keys whose secrets the request contained
+	PastedHashes []string                   // of the secrets of those keys, in the order in which they were found
+	action       string                     // of the route that serves the request; see Irreversible
 }
 
 // Body returns the request's body. Secrets of keys in it are replaced by the keys' ids.

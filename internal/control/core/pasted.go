@@ -1,6 +1,8 @@
 package core
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/url"
@@ -23,6 +25,8 @@ func (cl *Call) plain(text string) string {
 			return order.HiddenSecret
 		}
 		cl.pasted = slicesx.AppendUnique(cl.pasted, id)
+		sum := sha256.Sum256([]byte(secret))
+		cl.PastedHashes = append(cl.PastedHashes, hex.EncodeToString(sum[:]))
 		return id
 	})
 }

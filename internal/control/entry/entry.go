@@ -76,6 +76,7 @@ type ChangedBody struct {
 	Reason       string        `json:"reason,omitempty"`
 	ExpiresAt    time.Time     `json:"expires_at,omitzero"`
 	ReviewBy     time.Time     `json:"review_by,omitzero"`
+	Reminder     Reminder      `json:"reminder,omitempty"`
 	Level        string        `json:"level,omitempty"`  // new level of a stop
 	Share        float64       `json:"share,omitzero"`   // new share of subjects
 	Ratification *Ratification `json:"ruling,omitempty"` // ratification that a larger share or a higher level needs
@@ -208,3 +209,13 @@ type HoldEndedBody struct {
 	ClosesAlert bool   `json:"closes_alert,omitzero"` // no decision has closed the hold's alert
 	Resumes     bool   `json:"resumes,omitzero"`      // the hold was a pause, and has ended with its filter
 }
+
+// Reminder says who has decided about a correction's reminder. Releases before 0.8 have left it empty.
+type Reminder string
+
+// The values of Reminder.
+const (
+	ReminderChosen  Reminder = "chosen"  // An operator has set the date.
+	ReminderDefault Reminder = "default" // Andon has.
+	ReminderNever   Reminder = "never"   // An operator has made the correction standing policy.
+)

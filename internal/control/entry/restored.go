@@ -27,6 +27,7 @@ type RecoveredBody struct {
 	Lists       []order.ListRef         `json:"lists,omitempty"`
 	Keys        []order.Key             `json:"keys,omitempty"`    // callers' keys that are valid again
 	Revoked     []string                `json:"revoked,omitempty"` // ids of callers' keys that are now revoked
+	Rotated     []order.Secrets         `json:"rotated,omitempty"` // later secrets of callers' keys
 	Emergencies []string                `json:"emergencies,omitempty"`
 	Replaces    []Replacement           `json:"replaces,omitempty"`
 	Ended       []string                `json:"ended,omitempty"` // corrections of this ledger that were no longer in the gateway's state

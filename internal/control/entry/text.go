@@ -78,6 +78,9 @@ func (b ChangedBody) Extended() string {
 	if !b.ExpiresAt.IsZero() {
 		text += " until " + b.ExpiresAt.UTC().Format(time.RFC3339)
 	}
+	if b.Reminder == ReminderNever {
+		text += ", without further reminders"
+	}
 	if !b.ReviewBy.IsZero() {
 		text += ", with the next reminder at " + b.ReviewBy.UTC().Format(time.RFC3339)
 	}

@@ -68,6 +68,12 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 		v.Warnings = append(v.Warnings, api.Warning{Code: api.WarningResponsesWithheld, Detail: "It has withheld 5 responses."})
 		v.Assessment = &api.Assessment{Verdict: api.VerdictFailed, Doubts: []api.Doubt{{Code: api.DoubtStoppedModelServed, Text: "A caller has got it."}}}
 		v.CurrentStatus.Lifted = request.Query.Has("lapsed")
+	case *api.LimitList:
+		exhausted := api.ActiveLimit{ID: "c-3", Params: correction.Params{Metric: "spend", Amount: "5"}, Usage: api.LimitUsage{Used: 5, Limit: 5, Exhausted: 1}}
+		r.Limits = append(r.Limits, exhausted)
+		exhausted.ID = "c-4"
+		exhausted.IsPerCaller = true
+		r.Limits = append(r.Limits, exhausted)
 	case *api.Witnesses:
 		fork := addTo(&r.Forks)
 		fork.SaidBy = []string{"gw-1"}

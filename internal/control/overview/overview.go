@@ -125,6 +125,7 @@ func (m *maker) make(limit int) (*api.Overview, error) {
 		{"probes", m.probes},
 		{"actuators", m.actuators},
 		{"usage sources", m.usageSources},
+		{"limits", m.limits},
 		{"restorations", m.restorations},
 		{"held calls", m.holds},
 		{"what was recovered", m.recovered},

@@ -39,6 +39,7 @@ func (c *Service) listEntries(op *state.Operator) []stoprows.Entry {
 				continue
 			}
 			entry := stoprows.Entry{ID: r.ID, Assessment: c.fleet.AssessFor(s, op, r), StopsModels: stoprows.StopsModels(&r.Correction)}
+			entry.IsBudget = r.IsBudget() && !status.Scheduled()
 			for _, id := range r.Held {
 				part := s.Correction(id)
 				if part != nil && stoprows.Includes(&r.Correction, status, &part.Correction, part.Status(now)) {

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/limitalert"
 	"andon/internal/domain/monitoring/refusing"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -46,8 +47,8 @@ type alertState struct {
 	FailingFallbacks map[string]bool                          // the failovers with an open alert about their fallback
 	Leaks            map[entry.LeakKey]entry.LeakBody         // the leaks of stops that are not settled
 
-	Refusals   map[string]refusing.Record // the latest period of each problem, by its key; the map is replaced, and never changed
-	UsedLimits map[string]time.Time       // when each limit was last announced as used up
+	Refusals map[string]refusing.Record    // the latest period of each problem, by its key; the map is replaced, and never changed
+	Limits   map[string]limitalert.History // what has been announced about each limit
 
 	Added map[string]entry.AlertDestinationBody // the destinations that administrators have added, by name
 }

@@ -139,6 +139,8 @@ var keyEvents = []declared{
 		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
 			return s.revoked(e, "API key "+b.ID)
 		}},
+	&Event[entry.KeyRotatedBody]{Type: entry.TypeSecretRotated, Fold: foldSecretRotated,
+		Text: func(b entry.KeyRotatedBody) string { return b.Describe() + because(b.Reason) }},
 	keyLinkEvent,
 	termsAcceptedEvent,
 	&Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,

@@ -73,6 +73,8 @@ type Alert struct {
 
 	Action *words.Action // what to do; it can name customers, so not every destination gets its arguments
 
+	Callers string // lines that name customers, for the destinations that get details
+
 	IsMinor bool // it pages nobody, whatever its event
 	Marked  bool // it is about an incident with a marking
 

@@ -69,7 +69,7 @@ func TestEachTypeIsDeclaredOnce(t *testing.T) {
 // The correction of a drill is none that operators see. personal.erased has only commitments; the
 // timeline shows the note as erased.
 const aboutNone = `
-terms.accepted key.created key.reinstated app.registered app.removed point.joined point.described point.removed point.left point.mode_changed point.recording_changed
+terms.accepted key.created key.rotated key.reinstated app.registered app.removed point.joined point.described point.removed point.left point.mode_changed point.recording_changed
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
 operator.proved operator.enrolled operator.readmitted operator.renamed passkey.registered passkey.used passkey.deleted
 operator.slack_linked operator.slack_unlinked alert.added alert.deleted

@@ -25,12 +25,22 @@ type KeyRecord struct {
 
 	RevokedIn uint64 // the ledger entry that revoked it
 
+	RetiredHashes []string // of its earlier secrets, oldest first
+	RotatedIn     uint64   // the ledger entry that last changed its secrets
+
 	position int // in State.KeyList
 }
 
 // IsValid reports whether the key is neither revoked nor expired.
 func (k *KeyRecord) IsValid(now time.Time) bool {
 	return k.RevokedAt.IsZero() && (k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt))
+}
+
+// AcceptsSecret reports whether the secret with a hash works.
+func (k *KeyRecord) AcceptsSecret(hash string, now time.Time) bool {
+	return k.IsValid(now) && slices.ContainsFunc(k.ListSecrets(), func(secret order.Secret) bool {
+		return secret.Hash == hash && (secret.ExpiresAt.IsZero() || now.Before(secret.ExpiresAt))
+	})
 }
 
 // InsertKey adds the API key that an entry creates. Only folds and tests call it.
@@ -45,7 +55,13 @@ func (s *State) InsertKey(key order.Key, e ledger.Entry) {
 func (s *State) storeKey(k KeyRecord) {
 	k.Revision = s.Revision
 	s.Keys[k.ID] = &k
-	s.KeyHashes[k.Hash] = &k
+	s.KeyHashes[k.Identity()] = &k
+	for _, secret := range k.ListSecrets() {
+		s.KeyHashes[secret.Hash] = &k
+	}
+	for _, hash := range k.RetiredHashes {
+		s.KeyHashes[hash] = &k
+	}
 	s.KeyList[k.position] = &k
 	if s.KeyIndex != nil {
 		s.KeyIndex.put(&k)
@@ -87,6 +103,33 @@ func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) 
 		revoked.RevokedIn = e.Seq
 		s.storeKey(revoked)
 		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
+	}, nil
+}
+
+func foldSecretRotated(s *State, e ledger.Entry, b entry.KeyRotatedBody, o *order.Order) (func(), error) {
+	if k := s.Keys[b.ID]; k == nil || k.Identity() != b.Secrets.Rotation.First {
+		return nil, fmt.Errorf("API key %q has other secrets: %w", b.ID, api.ErrInconsistent)
+	}
+	return s.foldSecrets(e, b.Secrets, o)
+}
+
+// foldSecrets gives a key that has not been revoked new secrets.
+func (s *State) foldSecrets(e ledger.Entry, secrets order.Secrets, o *order.Order) (func(), error) {
+	k := s.KeyHashes[secrets.Rotation.First]
+	if k == nil || !k.RevokedAt.IsZero() {
+		return nil, fmt.Errorf("the rotated API key is not active: %w", api.ErrInconsistent)
+	}
+	rotated := *k
+	rotated.Key = k.WithSecrets(secrets)
+	rotated.RotatedIn = e.Seq
+	if secrets.Hash != k.Hash {
+		rotated.RetiredHashes = append(slices.Clip(k.RetiredHashes), k.Hash)
+	}
+	o.PutKeys = slices.DeleteFunc(o.PutKeys, func(put order.Key) bool { return put.ID == k.ID })
+	o.PutKeys = append(o.PutKeys, s.KeyForOrder(rotated.Key))
+	return func() {
+		s.storeKey(rotated)
+		s.Weight += EncodedSize(s.KeyForOrder(rotated.Key)) - EncodedSize(s.KeyForOrder(k.Key))
 	}, nil
 }
 

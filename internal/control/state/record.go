@@ -192,6 +192,11 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 		if !b.ReviewBy.IsZero() {
 			next.ReviewBy = b.ReviewBy
 		}
+		if b.Reminder != "" {
+			next.ReviewBy = b.ReviewBy
+			next.HasDefaultReview = b.Reminder == entry.ReminderDefault
+			next.NoReminder = b.Reminder == entry.ReminderNever
+		}
 		if e.Type == custody.TypeRaised {
 			next.Params.Level, next.ReviewBy = b.Level, time.Time{} // the custody case replaces the review
 		}

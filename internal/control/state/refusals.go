@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/limitalert"
 	"andon/internal/domain/monitoring/refusing"
-	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -45,15 +45,8 @@ var refusalEvents = []declared{
 			}
 			return []Alert{{Event: alertevent.Case, Key: b.Case, Text: makeSentence(b.Describe()), Over: true}}
 		}},
-	&Event[refusing.LimitUsed]{Type: refusing.TypeLimitUsed, Text: refusing.LimitUsed.Describe,
-		About: func(b refusing.LimitUsed) Subject { return aboutRefusing(b.Correction) },
-		Fold: func(s *State, e ledger.Entry, b refusing.LimitUsed, _ *order.Order) (func(), error) {
-			return func() {
-				s.Alert.UsedLimits = copyWith(s.Alert.UsedLimits, b.Correction, e.At.UTC())
-				maps.DeleteFunc(s.Alert.UsedLimits, func(id string, _ time.Time) bool { return s.Correction(id) == nil || s.Correction(id).EndRecorded() })
-			}, nil
-		},
-		Alert: listLimitUsedAlerts},
+	&Event[limitalert.Message]{Type: limitalert.Type, Text: limitalert.Message.Describe, Fold: foldLimitMessage, Alert: listLimitAlerts,
+		About: func(b limitalert.Message) Subject { return aboutRefusing(b.Correction) }},
 }
 
 func aboutRefusing(correctionID string) Subject {
@@ -76,14 +69,24 @@ func foldRefusalsEnded(s *State, e ledger.Entry, b refusing.Ended, _ *order.Orde
 	return func() { s.Alert.Refusals = copyWith(s.Alert.Refusals, b.Key(), record) }, nil
 }
 
-func listLimitUsedAlerts(s *State, _ ledger.Entry, b refusing.LimitUsed) []Alert {
-	text := b.Describe()
-	if r := s.Correction(b.Correction); r != nil && !s.IsMarked(b.Correction) {
-		text += " (" + r.AnonymousTitle() + ")"
+func foldLimitMessage(s *State, e ledger.Entry, b limitalert.Message, _ *order.Order) (func(), error) {
+	return func() {
+		if r := s.Correction(b.Correction); r != nil {
+			s.Alert.Limits = copyWith(s.Alert.Limits, r.ID, s.Alert.Limits[r.ID].With(&b, r.Params.Window, e.At.UTC()))
+			maps.DeleteFunc(s.Alert.Limits, func(id string, _ limitalert.History) bool {
+				return s.Correction(id) == nil || s.Correction(id).EndRecorded()
+			})
+		}
+	}, nil
+}
+
+func listLimitAlerts(s *State, e ledger.Entry, b limitalert.Message) []Alert {
+	r := s.Correction(b.Correction)
+	if r == nil || s.IsMarked(b.Correction) {
+		return []Alert{{Event: alertevent.Refusal, Correction: b.Correction, Text: makeSentence(b.Describe()), IsMinor: true}}
 	}
-	action := words.ListRequests.New().Flag("correction", b.Correction)
-	text = makeSentence(text) + " Its requests are refused until the limit has room again. To see who it is, run: " + action.Command()
-	return []Alert{{Event: alertevent.Refusal, Correction: b.Correction, Text: text, Action: action, IsMinor: true}}
+	text := b.Summarize(&r.Correction, r.AnonymousTitle(), e.At)
+	return []Alert{{Event: alertevent.Refusal, Correction: r.ID, Text: text, Callers: b.NameCallers(&r.Correction), IsMinor: true}}
 }
 
 // FindRefusalsOfCase returns the latest period of refusals for which a case was opened, or the zero Record.

@@ -21,7 +21,9 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 				return nil, fmt.Errorf("correction %q never existed: %w", cor.ID, api.ErrInconsistent)
 			}
 			cor.Links, cor.Acknowledged, cor.ReviewBy = r.Links, r.Acknowledged, r.ReviewBy // learned since then, or still to be reviewed
-			if !cor.ReviewBy.IsZero() && cor.ReviewBy.Before(review) || cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() {
+			cor.NoReminder = r.NoReminder
+			cor.HasDefaultReview = r.HasDefaultReview
+			if !cor.ReviewBy.IsZero() && cor.ReviewBy.Before(review) || cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() && !cor.IsStanding() {
 				cor.ReviewBy = review
 			}
 			puts = append(puts, cor)

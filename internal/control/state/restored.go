@@ -134,6 +134,15 @@ func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Ord
 			return nil, err
 		}
 	}
+	for _, secrets := range b.Rotated {
+		rotate, err := s.foldSecrets(e, secrets, o)
+		if err != nil {
+			return nil, err
+		}
+		put := &o.PutKeys[len(o.PutKeys)-1]
+		*put = after.KeyForOrder(s.KeyHashes[secrets.Rotation.First].WithSecrets(secrets)) // The applications may change too.
+		replace = append(replace, rotate)
+	}
 	return func() {
 		for _, end := range replace {
 			end()

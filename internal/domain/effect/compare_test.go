@@ -51,6 +51,9 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
 
 		"Counter":          {func(c *cor) { c.Counter = "c-0" }, true, All},
+		"Opening":          {func(c *cor) { c.Opening = &correction.Opening{} }, true, All},
+		"NoReminder":       {func(c *cor) { c.NoReminder = true }, true, All},
+		"HasDefaultReview": {func(c *cor) { c.HasDefaultReview = true }, true, All},
 		"SubstituteTokens": {func(c *cor) { c.SubstituteTokens = 1 }, true, All},
 		"SubstituteStops":  {func(c *cor) { c.SubstituteStops = []string{"x"} }, true, All},
 	}

@@ -19,7 +19,7 @@ const (
 
 var (
 	testKey  = Key{Rule: "c-1"}
-	testHash = testKey.hash()
+	testHash = testKey.Hash()
 	testSpec = Spec{Limit: 100, Window: testWindow}
 )
 
@@ -53,7 +53,7 @@ func TestKey_SeparatesCallers(t *testing.T) {
 	hashes := map[Hash]bool{}
 	keys := []Key{{"c", "u", ByValue, ""}, {"c", "u", ByKey, ""}, {"c", "u", ByOrgUser, "acme"}, {"c", "u", ByOrgUser, "globex"}}
 	for _, k := range keys {
-		hashes[k.hash()] = true
+		hashes[k.Hash()] = true
 	}
 	checkEqual(t, "different hashes", len(hashes), len(keys))
 }
@@ -383,6 +383,6 @@ func TestKey_HashStaysTheSame(t *testing.T) {
 		"\x00\x03c\x00u\x00acme": User("c", "u", "acme", ""),
 	} {
 		sum := sha256.Sum256([]byte(text))
-		checkEqual(t, "hash", k.hash(), Hash(sum[:16]))
+		checkEqual(t, "hash", k.Hash(), Hash(sum[:16]))
 	}
 }

@@ -356,7 +356,7 @@ func FuzzFleetTake(f *testing.F) {
 		for i := range 20 {
 			now += int64(50 * time.Millisecond)
 			w := Word{Gateway: name, Boot: fmt.Sprint(i % 3), To: to, Ask: flags&1 != 0, Round: round + uint64(i), Prev: prev, All: flags&2 != 0,
-				Part: int(flags & 4), Parts: int(flags >> 4), Counts: []Count{{Hash: k.hash(), N: n, Window: time.Duration(window), Values: []uint64{round, prev}, Seen: flags&8 != 0}}}
+				Part: int(flags & 4), Parts: int(flags >> 4), Counts: []Count{{Hash: k.Hash(), N: n, Window: time.Duration(window), Values: []uint64{round, prev}, Seen: flags&8 != 0}}}
 			fl.Take(w, now)
 			fl.Tick(now, true)
 			for range 10 {

@@ -90,7 +90,8 @@ func User(rule, user, org, key string) Key {
 // Hash identifies a bucket without revealing its value, on the bus and on disk.
 type Hash [16]byte
 
-func (k Key) hash() (h Hash) {
+// Hash returns the bucket's name outside this gateway.
+func (k Key) Hash() (h Hash) {
 	text := k.Rule + "\x00" + k.Value
 	if k.By != ByValue { // no rule's id begins like this
 		text = string([]byte{0, byte(k.By)}) + text
@@ -193,7 +194,7 @@ func (l *Limiter) bucket(k Key) *bucket {
 	if b, ok := l.buckets.Load(k); ok {
 		return b
 	}
-	b, _ := l.buckets.LoadOrCompute(k, func() (*bucket, bool) { return l.at(k.hash()), false })
+	b, _ := l.buckets.LoadOrCompute(k, func() (*bucket, bool) { return l.at(k.Hash()), false })
 	b.mu.Lock()
 	b.key = k
 	b.mu.Unlock()
@@ -435,7 +436,7 @@ func (l *Limiter) Look(k Key, spec Spec, now, n int64) (s Status, no Denial) {
 	s = Status{Limit: spec.Limit, Remaining: spec.Limit}
 	b, ok := l.buckets.Load(k)
 	if !ok {
-		if b, ok = l.hashed.Load(k.hash()); !ok {
+		if b, ok = l.hashed.Load(k.Hash()); !ok {
 			return s, no
 		}
 	}

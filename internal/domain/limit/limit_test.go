@@ -130,7 +130,7 @@ func TestConcurrencyIsFreedAndForgotten(t *testing.T) {
 // A bucket may be deleted while a call looks it up.
 func TestForgottenBucketIsTakenAnew(t *testing.T) {
 	l, k, s := New(), Key{Rule: "c", Value: "u"}, Spec{1, time.Minute}
-	old := l.at(k.hash()) // known by its hash only
+	old := l.at(k.Hash()) // known by its hash only
 	l.Sweep(0, func(string) bool { return true })
 	if !old.gone || l.Len() != 0 {
 		t.Fatal("it is still there")
@@ -169,7 +169,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	background(func(i int) {
 		now := clock.Add(int64(time.Millisecond))
 		f.Take(Word{Gateway: "other", Boot: "b", Round: uint64(i), Prev: uint64(max(i-1, 0)), Parts: 1,
-			Counts: []Count{{Hash: Key{Rule: "c", Value: fmt.Sprint(i % 5)}.hash(), N: int64(i % 3), Window: time.Second}}}, now)
+			Counts: []Count{{Hash: Key{Rule: "c", Value: fmt.Sprint(i % 5)}.Hash(), N: int64(i % 3), Window: time.Second}}}, now)
 		f.Tick(now, i%2 == 0)
 	})
 	background(func(int) { l.Sweep(clock.Load(), func(string) bool { return true }) })

@@ -47,3 +47,18 @@ func (l *Limiter) Used(now int64, want func(rule string) bool, most int) map[str
 	})
 	return out
 }
+
+// ListOwn returns this gateway's own count in each bucket of a rule.
+func (l *Limiter) ListOwn(now int64, rule string) map[Hash]int64 {
+	own := map[Hash]int64{}
+	l.eachBucket(func(b *bucket) {
+		if b.key.Rule != rule {
+			return
+		}
+		b.advanceLocked(now)
+		if b.sum > 0 {
+			own[b.hash] = b.sum
+		}
+	})
+	return own
+}

@@ -35,7 +35,7 @@ func TestPeaksByModel(t *testing.T) {
 	}
 	for _, limit := range []int64{1, 1 << 40} {
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{"nobody"}},
-			Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}}
+			Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Window(time.Second), Per: "model"}}
 		got, err := r.Preview(c, nil, correction.At(noon))
 		if err != nil {
 			t.Fatal(err)

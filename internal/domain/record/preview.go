@@ -339,7 +339,7 @@ func (w *worker) ask(q *correction.Request, p *profile) impact {
 	}
 	e := w.decide(w.p.full, q)
 	if w.p.unpriced != nil && len(w.verdict.Sessions) > 0 && !p.counts && w.p.unpriced(q.Model, q.Derivative) ||
-		e == limited && w.p.c.IsSpendLimit() && !w.p.tariff(p).IsKnown() {
+		e == limited && w.p.c.IsSpendLimit() && q.Model != "" && !w.p.tariff(p).IsKnown() {
 		w.noPrice[cmp.Or(q.Derivative, q.Model)] = true
 		return refused
 	}

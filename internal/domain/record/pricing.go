@@ -32,7 +32,11 @@ func (f found) findPricing(p *profile) (pricing Pricing) {
 		used = wire.Usage{Tier: used.Tier, Region: used.Region}
 		terms = append(terms, termsProportional)
 	} else {
-		terms = append(terms, termsExact)
+		if used.Input == 0 {
+			terms = binary.AppendUvarint(append(terms, termsEstimated), uint64(f.x.in))
+		} else {
+			terms = append(terms, termsExact)
+		}
 		for _, tokens := range [...]int64{used.Input, used.Output, used.Cached, used.CacheWrite} {
 			terms = binary.AppendUvarint(terms, uint64(tokens))
 		}
@@ -46,6 +50,7 @@ func (f found) findPricing(p *profile) (pricing Pricing) {
 const (
 	termsProportional = iota
 	termsExact        // Four counts of tokens follow.
+	termsEstimated    // The estimated input comes before those four.
 )
 
 // packTariff returns the parts of a profile that tariffOf reads.
@@ -93,22 +98,27 @@ type PriceGroup struct {
 	Input, Output, Cached, CacheWrite, ReasoningOutput, CacheWrite1h int64
 }
 
-// Price returns the cost of a group in US dollars, which is the sum of the costs with which its requests are listed.
-func (s *RowSearch) Price(g *PriceGroup) (cost float64, known bool) {
+// Charge returns what a group has used and cost, which is the sum of the costs with which its requests are listed.
+func (s *RowSearch) Charge(g *PriceGroup) spend.Charge {
 	if g.Tariff == "" {
-		return 0, false
+		return spend.Charge{}
 	}
 	tariff := s.findTariff(g.Tariff)
 	terms := billingReader{[]byte(g.Terms)}
-	if terms.readCount() == termsExact {
+	if kind := terms.readCount(); kind != termsProportional {
+		var estimatedInput int64
+		if kind == termsEstimated {
+			estimatedInput = terms.readCount()
+		}
 		used := wire.Usage{Input: terms.readCount(), Output: terms.readCount(), Cached: terms.readCount(), CacheWrite: terms.readCount()}
 		tariff.Asked = cmp.Or(terms.readBilling(&used), tariff.Asked)
-		cost, known = priceUsage(tariff, used)
-		return cost * float64(g.Requests), known
+		return tariff.Charge(used, estimatedInput).Times(g.Requests)
 	}
 	used := wire.Usage{Input: g.Input, Output: g.Output, Cached: g.Cached, CacheWrite: g.CacheWrite}
 	tariff.Asked = terms.readBilling(&used)
 	used.Reasoning = g.ReasoningOutput
 	used.CacheWrite1h = g.CacheWrite1h
-	return tariff.CostOfSum(used, g.LongestInput)
+	charge := spend.Charge{Input: g.Input, Output: g.Output, Cached: g.Cached, IsBilled: true}
+	charge.Dollars, charge.IsPriced = tariff.CostOfSum(used, g.LongestInput)
+	return charge
 }

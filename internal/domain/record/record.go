@@ -129,6 +129,8 @@ type Call struct {
 	Step *conduct.Step // passed on with the checked tools, and not recorded; nil: nobody watches them
 
 	Hook string // the last word of the route, if the call is a check from an agent's hook; Tools then has the checked calls
+
+	IsOnlyCounted bool // It counts as traffic but gets no row, so that a flood of such calls displaces no others.
 }
 
 // Recorder holds the recorded calls of one gateway. It is safe for concurrent use.
@@ -279,6 +281,9 @@ func (r *Recorder) takeLocked(c *Call) {
 			r.traffic.fine.uncountServed(c.Name, c.At.UnixNano())
 			r.traffic.coarse.uncountServed(c.Name, c.At.UnixNano())
 		}
+	}
+	if c.IsOnlyCounted {
+		return
 	}
 	s := r.currentLocked()
 	at, ok := r.table.intern(s, c)

@@ -253,6 +253,7 @@ func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []a
 	base := arrivals[0].at - int64(time.Second)
 	settled := params.Metric != "requests" && !strings.HasPrefix(params.Metric, "distinct_") // whether the amount is settled when the call ends
 	var later settlements
+	var typical typicalCost
 	for i := range arrivals {
 		if i%yield == yield-1 {
 			runtime.Gosched() // gives way to requests
@@ -285,6 +286,7 @@ func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []a
 		ask.Least = limit.PromptNeeds(params.Metric, int64(x.in))
 		if w.p.c.IsSpendLimit() {
 			ask, used = w.askSpend(s, x, p)
+			used = typical.complete(used, ask)
 		}
 		grants, a.refused = takeAll(limiter, grants[:0], keys, x, spec, now, ask)
 		if !a.refused && used >= 0 && (params.Metric == "output_tokens" || params.Metric == "total_tokens") {
@@ -402,6 +404,22 @@ func (w *worker) askSpend(s *segment, x *row, p *profile) (a limit.Ask, used int
 		return a, 0
 	}
 	return a, -1
+}
+
+// typicalCost is the mean cost of a bucket's requests so far.
+type typicalCost struct{ sum, requests int64 }
+
+// complete returns the cost of a request. One that was refused has none on record, so it costs what the earlier ones
+// did. Its reservation would overstate that many times.
+func (t *typicalCost) complete(used int64, ask limit.Ask) int64 {
+	if used > 0 {
+		t.sum += used
+		t.requests++
+	}
+	if used >= 0 || t.requests == 0 {
+		return used
+	}
+	return min(t.sum/t.requests, ask.N)
 }
 
 // app identifies the calling application, in the same way as the gateway.

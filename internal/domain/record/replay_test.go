@@ -52,7 +52,7 @@ func TestALimitIsReplayed(t *testing.T) {
 		{"requests", "key", 5, time.Minute}, {"requests", "global", 50, time.Minute}, {"requests", "user", 2, 30 * time.Second}, {"requests", "org", 5, time.Minute},
 	} {
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-			Params: correction.Params{Metric: tc.metric, Limit: &tc.limit, Window: correction.Duration(tc.window), Per: tc.per}}
+			Params: correction.Params{Metric: tc.metric, Limit: &tc.limit, Window: correction.Window(tc.window), Per: tc.per}}
 		got, err := r.Preview(c, nil, correction.At(noon))
 		if err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestDistinctValuesAreReplayed(t *testing.T) {
 		"distinct_apps":  {"global", 2, 20},
 	} {
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-			Params: correction.Params{Metric: metric, Limit: &tc.limit, Window: correction.Duration(time.Hour), Per: tc.per}}
+			Params: correction.Params{Metric: metric, Limit: &tc.limit, Window: correction.Window(time.Hour), Per: tc.per}}
 		got, err := r.Preview(c, nil, correction.At(noon))
 		if err != nil || got.Limited != tc.want {
 			t.Errorf("%s: %d limited, want %d (%v)", metric, got.Limited, tc.want, err)
@@ -135,7 +135,7 @@ func TestWhatWasRefusedTakesNothingOfALimit(t *testing.T) {
 	fill(r, calls)
 	limit := int64(8)
 	c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Hour), Per: "global"}}
+		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Window(time.Hour), Per: "global"}}
 	got, err := r.Preview(c, nil, correction.At(noon))
 	if err != nil || got.Limited != 2 || got.Reached != 20 || !got.RefusedFirst {
 		t.Errorf("%+v %v", got, err)
@@ -153,7 +153,7 @@ func TestTokensAreReplayedAsTheyWereUsed(t *testing.T) {
 	for metric, want := range map[string]int64{"total_tokens": 4 /* the sixth answer leaves 10 tokens, too few for another prompt */, "input_tokens": 0, "output_tokens": 0, "tool_calls": 0} {
 		limit := int64(600)
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-			Params: correction.Params{Metric: metric, Limit: &limit, Window: correction.Duration(time.Hour), Per: "global"}}
+			Params: correction.Params{Metric: metric, Limit: &limit, Window: correction.Window(time.Hour), Per: "global"}}
 		if metric == "tool_calls" {
 			limit, want = 5, 7 // 2, 4, 6: the fourth call is the first that finds nothing left
 		}
@@ -325,7 +325,7 @@ func TestALimitCountsEveryNamedUser(t *testing.T) {
 			}
 		}
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-			Params: correction.Params{Metric: tc.metric, Limit: &tc.limit, Window: correction.Duration(24 * time.Hour), Per: tc.per}}
+			Params: correction.Params{Metric: tc.metric, Limit: &tc.limit, Window: correction.Window(24 * time.Hour), Per: tc.per}}
 		got, err := r.Preview(c, nil, correction.At(noon))
 		if err != nil {
 			t.Fatal(err)

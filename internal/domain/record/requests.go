@@ -122,6 +122,8 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 		w.countChange()
 	case q.Compare != nil:
 		out.Comparison = w.compareSides()
+	case q.Origins != nil:
+		out.Origins = w.sumOrigins()
 	case q.Usage != nil:
 		out.Usage = w.sumUsage()
 	case q.Sessions != nil:
@@ -214,8 +216,9 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 
 func (r *Recorder) describePriced(f found) order.RecordedRequest {
 	d := f.s.describe(f.x)
-	if cost, known := r.costOf(f.s.profiles[f.x.profile], f); known {
-		d.Cost = &cost
+	if charge := r.chargeOf(f.s.profiles[f.x.profile], f); charge.IsPriced {
+		d.Cost = &charge.Dollars
+		d.IsEstimated = charge.IsEstimated
 	}
 	return d
 }
@@ -355,7 +358,7 @@ func (w *search) count(p *profile, f found) {
 		w.by[k] = c
 	}
 	c.Requests++
-	cost, _ := w.costOf(p, f)
+	cost := w.chargeOf(p, f).Dollars
 	c.Spend += cost
 	if slices.Contains(ListUnservedKinds(), int(x.findKind(p))) {
 		c.NotServed++

@@ -127,7 +127,8 @@ func (s *sessionSums) addStep(total *order.SessionTotal, p *profile, f found) {
 	total.Steps++
 	input, output, _ := f.x.used()
 	total.Tokens += input + output
-	cost, known := s.w.costOf(p, f)
+	charge := s.w.chargeOf(p, f)
+	cost, known := charge.Dollars, charge.IsPriced
 	total.Spend += cost
 	if !known {
 		total.Unpriced++

@@ -23,7 +23,7 @@ func TestAPreviewCountsUnknownUsersByKey(t *testing.T) {
 	fill(r, calls)
 	limit := int64(4)
 	c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
-		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Hour), Per: "user"}}
+		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Window(time.Hour), Per: "user"}}
 	got, err := r.Preview(c, nil, correction.At(noon))
 	if err != nil || got.Limited != 4 || len(got.Known) != 1 || got.Known[0] != (order.Known{Dimension: "users", Unknown: 15}) {
 		t.Errorf("%+v %v", got, err)

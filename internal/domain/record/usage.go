@@ -29,40 +29,31 @@ func (x *row) billable(p *profile) bool {
 	return true
 }
 
-// costOf returns the cost of a call in US dollars. It is unknown without a price, or if the
-// provider did not report the input tokens.
-func (r *Recorder) costOf(p *profile, f found) (cost float64, known bool) {
+// chargeOf returns what a call has used and cost, at the current prices.
+func (r *Recorder) chargeOf(p *profile, f found) spend.Charge {
 	if !f.x.billable(p) {
-		return 0, false
+		return spend.Charge{}
 	}
-	return f.price(r.tariffOf(p))
+	return f.charge(r.tariffOf(p))
 }
 
-// costOf is Recorder.costOf for a search, which looks up the prices of each profile once.
-func (w *search) costOf(p *profile, f found) (cost float64, known bool) {
+// chargeOf is Recorder.chargeOf for a search, which looks up the prices of each profile once.
+func (w *search) chargeOf(p *profile, f found) spend.Charge {
 	if !f.x.billable(p) {
-		return 0, false
+		return spend.Charge{}
 	}
 	tariff := w.tariffs[p]
 	if tariff == nil {
 		tariff = new(w.recorder.tariffOf(p))
 		w.tariffs[p] = tariff
 	}
-	return f.price(*tariff)
+	return f.charge(*tariff)
 }
 
-// price returns the cost of a billable call.
-func (f found) price(tariff spend.Tariff) (cost float64, known bool) {
+// charge returns the cost of a billable call.
+func (f found) charge(tariff spend.Tariff) spend.Charge {
 	used := f.s.applyOptions(&tariff, f.x)
-	return priceUsage(tariff, used)
-}
-
-// priceUsage returns the cost of what one call has used.
-func priceUsage(tariff spend.Tariff, used wire.Usage) (cost float64, known bool) {
-	if used.Input > 0 || tariff.Basis == spend.Requests && tariff.IsKnown() {
-		return tariff.Cost(used, 0)
-	}
-	return 0, false
+	return tariff.Charge(used, int64(f.x.in))
 }
 
 // oneImage stands for the options of a request for images whose number is not known.
@@ -112,12 +103,11 @@ func (w *search) sumUsage() *order.RecordedUsage {
 		if w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
 			w.count(p, f)
 		}
-		call := UsageGroup{Name: p.usageName(ask.By), Kind: f.x.findKind(p), Latency: f.x.findLatency(p), Requests: 1, IsBillable: f.x.billable(p)}
+		call := UsageGroup{Name: p.usageName(ask.By), Kind: f.x.findKind(p), Latency: f.x.findLatency(p), Requests: 1}
 		if ask.Slot > 0 {
 			call.Slot = int((f.end-w.slotStart)/int64(time.Second)) / ask.Slot
 		}
-		call.Input, call.Output, _ = f.x.used()
-		call.Cost, call.IsPriced = w.costOf(p, f)
+		call.Charge = w.chargeOf(p, f)
 		sums.Add(&call)
 	})
 	return sums.Finish()

@@ -1,6 +1,9 @@
 package record
 
-import "andon/order"
+import (
+	"andon/internal/domain/spend"
+	"andon/order"
+)
 
 // UsageGroup is one or more requests that count alike in the answer to an order.UsageAsk.
 type UsageGroup struct {
@@ -10,11 +13,7 @@ type UsageGroup struct {
 	Kind      uint8  // as in Facts
 	Latency   uint16 // as in Facts
 	Requests  int64
-
-	IsBillable    bool // A model has worked on them. Otherwise the following fields do not count.
-	Input, Output int64
-	Cost          float64
-	IsPriced      bool
+	spend.Charge
 }
 
 // UsageSums builds the answer to an order.UsageAsk.
@@ -52,7 +51,7 @@ func (s *UsageSums) Add(g *UsageGroup) {
 	if g.Kind < kinds { // A later release may have stored other kinds.
 		sum.Outcomes[g.Kind] += g.Requests
 	}
-	if !g.IsBillable {
+	if !g.IsBilled {
 		return
 	}
 	if g.Latency > 0 {
@@ -61,10 +60,13 @@ func (s *UsageSums) Add(g *UsageGroup) {
 	sum.Input += g.Input
 	sum.Output += g.Output
 	if g.IsPriced {
-		sum.Cost += g.Cost
+		sum.Cost += g.Dollars
 		sum.Priced += g.Requests
 	} else {
 		sum.Unpriced += g.Requests
+	}
+	if g.IsPriced && g.IsEstimated {
+		sum.Estimated += g.Requests
 	}
 }
 

@@ -249,9 +249,7 @@ func (m *Model) AtRequired(version string, isObserved bool) *Model {
 	if m.Catalog.knows(version) && m.Catalog.Resolve(version).CountsAs != m.CountsAs {
 		return nil // The request would escape the corrections on that other model.
 	}
-	observed := m.Root.atVersion(version, version)
-	observed.lookUpPriceOfSynonym(m.Root)
-	return observed
+	return m.Root.atVersion(version, version)
 }
 
 // ListVersions returns a configured model at each of the versions that it lists besides its current one.
@@ -279,7 +277,7 @@ func (m *Model) atVersion(version, name string) *Model {
 		v.sentVersion = m.sentVersions[version]
 	}
 	v.former = m.former.AtVersion(version)
-	v.lookUpPrice()
+	v.lookUpPriceOr(m)
 	return &v
 }
 
@@ -296,16 +294,14 @@ func (m *Model) atCurrent() *Model {
 	if m.versionModel == m.UpstreamModel {
 		return m
 	}
-	v := m.atVersion(m.Version, m.versionModel)
-	v.lookUpPriceOfSynonym(m)
-	return v
+	return m.atVersion(m.Version, m.versionModel)
 }
 
 // underName returns a copy of the model under another of the provider's names for the same version.
 func (m *Model) underName(name string) *Model {
 	v := *m
 	v.UpstreamModel = strings.Clone(name)
-	v.lookUpPriceOfSynonym(m)
+	v.lookUpPriceOr(m)
 	return &v
 }
 
@@ -314,6 +310,6 @@ func (m *Model) useUpstream(name string) {
 	if e := m.Catalog.Endpoints[name]; e != nil {
 		m.Upstream = name
 		m.Endpoint = e
-		m.lookUpPrice()
+		m.lookUpPriceOr(new(*m))
 	}
 }

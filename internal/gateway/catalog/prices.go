@@ -10,7 +10,7 @@ import (
 )
 
 // lookUpPrice combines a model's own price with the entry that the prices file has for its upstream and its name
-// there. Without a complete own price, a version, a fine-tune or an unknown model that the file lacks has no price.
+// there. Without a complete own price, a fine-tune or an unknown model that the file lacks has no price.
 // A deployment then inherits that of its model.
 func (m *Model) lookUpPrice() {
 	if !pricetable.ReplacesEntry(m.ownPrice) {
@@ -21,9 +21,9 @@ func (m *Model) lookUpPrice() {
 	}
 }
 
-// lookUpPriceOfSynonym is lookUpPrice after a model got another name for the same version. It keeps the price if the
+// lookUpPriceOr is lookUpPrice for a copy of a model with another name or version. It keeps the original's price if the
 // file lacks that name.
-func (m *Model) lookUpPriceOfSynonym(original *Model) {
+func (m *Model) lookUpPriceOr(original *Model) {
 	m.lookUpPrice()
 	if m.EffectivePrice == nil || m.EffectivePrice.FileEntry == "" {
 		m.EffectivePrice = original.EffectivePrice
@@ -69,10 +69,11 @@ func (k *Catalog) FindTariff(name, derivative, version string) spend.Tariff {
 	if m == nil {
 		return spend.Tariff{}
 	}
+	configured := m
 	if version != "" && version != m.Version {
 		m = cmp.Or(m.findVersion(version), m)
 	}
-	return spend.Tariff{Price: m.EffectivePrice, Models: m}
+	return spend.Tariff{Price: cmp.Or(m.EffectivePrice, configured.EffectivePrice), Models: m}
 }
 
 // findVersion returns a configured model at a listed version or a dated snapshot, or nil.

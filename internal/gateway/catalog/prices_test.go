@@ -37,13 +37,13 @@ func TestPricesFile_PricesEachVersionByItsOwnName(t *testing.T) {
 		}
 		return m.EffectivePrice.InputPerM
 	}
-	for name, want := range map[string]float64{"m": 1, "m-new": 1, "m-old": 3, "m-older": 4, "m-oldest": 0, "ft:m:acme::1": 5, "own": 9, "own-2026-01-01": 9} {
+	for name, want := range map[string]float64{"m": 1, "m-new": 1, "m-old": 3, "m-older": 4, "m-oldest": 1, "ft:m:acme::1": 5, "own": 9, "own-2026-01-01": 9} {
 		if got := readInputRate(k.Resolve(name)); got != want {
 			t.Errorf("%s costs %v, want %v", name, got, want)
 		}
 	}
 	reported := k.ByName["m"].listVersionPrices()
-	if len(reported) != 3 || reported["m-old"].InputPerM != 3 || reported["m-oldest"] != nil {
+	if len(reported) != 2 || reported["m-old"].InputPerM != 3 || reported["m-oldest"] != nil {
 		t.Errorf("the control plane is told the prices %v", reported)
 	}
 	if k.Resolve("m-old").EffectivePrice.PerFileSearch == nil {

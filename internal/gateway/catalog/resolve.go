@@ -41,6 +41,7 @@ func (k *Catalog) Resolve(name string) *Model {
 	}
 	name = strings.Clone(name)
 	m := k.unknown.atVersion(name, name)
+	m.lookUpPrice() // It is another model, and no snapshot that would cost the same.
 	m.format = wires.FindFormat(m.Wire, m.UpstreamModel, m.SameAs)
 	m.known = correction.KnownVersions{}
 	if !m.isResold() { // Otherwise corrections on that entry would miss it.
@@ -64,6 +65,7 @@ func (k *Catalog) derive(name string) *Model {
 	m := base.atVersion(version, version)
 	if found.Tuned {
 		m.Derivative = version
+		m.lookUpPrice() // A fine-tune does not cost what its base model costs.
 		m.isTuned = true
 		m.Root = nil
 		m.Versions = nil

@@ -42,6 +42,11 @@ func listItems(o *order.Order) (items []item) {
 	for _, id := range o.DropKeys {
 		items = append(items, item{key: id})
 	}
+	for _, key := range o.PutKeys {
+		if key.Rotation != nil { // It may end a secret.
+			items = append(items, item{key: key.ID})
+		}
+	}
 	return items
 }
 
@@ -80,7 +85,7 @@ func (b *batch) addOrder(o *order.Order, head order.Hash, received time.Time) {
 	for _, changed := range listItems(o) {
 		b.changes[changed] = o.Revision
 	}
-	if len(o.DropKeys) > 0 {
+	if len(o.DropKeys) > 0 || slices.ContainsFunc(o.PutKeys, func(k order.Key) bool { return k.Rotation != nil }) {
 		b.revocation = o.Revision
 	}
 	for i := range o.Put {

@@ -38,7 +38,7 @@ type Caller struct {
 	IsSigned   bool // the control plane or LiteLLM vouches for the request, so it has no key
 	HasToken   bool // it has sent a JSON Web Token, so Key names a client that other users may share
 
-	expires time.Time
+	expires time.Time // of the secret by which it was identified
 	hash    keyHash
 }
 
@@ -80,6 +80,7 @@ func (c *Caller) IsAnonymous() bool {
 // Keys has the API keys of one policy. The zero value has none.
 type Keys struct {
 	listed   order.APIKeys
+	secrets  int // A key has two during the overlap of a rotation.
 	byHash   trie.Map[keyHash, *Caller]
 	expiries trie.Map[expiry, int] // how many keys expire at each time
 }
@@ -101,28 +102,35 @@ func NewKeys(listed order.APIKeys, before Keys, secret func() []byte) (Keys, err
 
 // hasSharedHash reports whether several keys have the same secret. The index has only the one with the last ID, so it
 // cannot be updated key by key. Andon's control plane issues no such keys.
-func (k *Keys) hasSharedHash() bool { return k.byHash.Len() != k.listed.Len() }
+func (k *Keys) hasSharedHash() bool { return k.byHash.Len() != k.secrets }
 
 // applyChanges returns a copy of the index that has the listed keys.
 func (k *Keys) applyChanges(listed order.APIKeys, secret func() []byte) (Keys, error) {
 	callers := make(map[keyHash]*Caller, max(0, listed.Len()-k.listed.Len()))
 	expiries := map[expiry]int{}
+	secrets := k.secrets
 	var invalid error
 	listed.VisitChanges(k.listed, func(removed, added *order.Key) {
 		if removed != nil {
-			hash, _ := parseHash(removed) // It was checked when the key was added.
-			if _, isReused := callers[hash]; !isReused {
-				callers[hash] = nil
+			secrets -= len(removed.ListSecrets())
+			for _, old := range removed.ListSecrets() {
+				hash, _ := parseHash(removed.ID, old) // It was checked when the key was added.
+				if _, isReused := callers[hash]; !isReused {
+					callers[hash] = nil
+				}
+				expiries[newExpiry(old.ExpiresAt)]--
 			}
-			expiries[newExpiry(removed.ExpiresAt)]--
 		}
 		if added != nil {
-			hash, err := parseHash(added)
-			invalid = cmp.Or(invalid, err)
-			if other := callers[hash]; other == nil || other.Key < added.ID {
-				callers[hash] = newCaller(*added, hash, secret)
+			secrets += len(added.ListSecrets())
+			for _, valid := range added.ListSecrets() {
+				hash, err := parseHash(added.ID, valid)
+				invalid = cmp.Or(invalid, err)
+				if other := callers[hash]; other == nil || other.Key < added.ID {
+					callers[hash] = newCaller(*added, hash, valid.ExpiresAt, secret)
+				}
+				expiries[newExpiry(valid.ExpiresAt)]++
 			}
-			expiries[newExpiry(added.ExpiresAt)]++
 		}
 	})
 	if invalid != nil {
@@ -132,20 +140,20 @@ func (k *Keys) applyChanges(listed order.APIKeys, secret func() []byte) (Keys, e
 	for at := range expiries {
 		expiries[at] += k.expiries.Get(at)
 	}
-	return Keys{listed: listed, byHash: k.byHash.Update(callers), expiries: k.expiries.Update(expiries)}, nil
+	return Keys{listed: listed, secrets: secrets, byHash: k.byHash.Update(callers), expiries: k.expiries.Update(expiries)}, nil
 }
 
-// parseHash decodes the hash of a key.
-func parseHash(key *order.Key) (keyHash, error) {
+// parseHash decodes the hash of one of a key's secrets.
+func parseHash(keyID string, secret order.Secret) (keyHash, error) {
 	var hash order.Hash
-	if hash.UnmarshalText([]byte(key.Hash)) != nil {
-		return keyHash{}, fmt.Errorf("the hash of API key %s must have 64 hex digits", key.ID)
+	if hash.UnmarshalText([]byte(secret.Hash)) != nil {
+		return keyHash{}, fmt.Errorf("the hash of API key %s must have 64 hex digits", keyID)
 	}
 	return keyHash(hash), nil
 }
 
 // newCaller returns the owner of a key.
-func newCaller(key order.Key, hash keyHash, secret func() []byte) *Caller {
+func newCaller(key order.Key, hash keyHash, expires time.Time, secret func() []byte) *Caller {
 	if key.SealedUser != "" {
 		key = key.OpenUser(secret())
 	}
@@ -157,7 +165,7 @@ func newCaller(key order.Key, hash keyHash, secret func() []byte) *Caller {
 		Surface:    key.Surface,
 		Attributes: key.Attributes,
 		UseCases:   key.UseCases,
-		expires:    key.ExpiresAt,
+		expires:    expires,
 		hash:       hash,
 	}
 }
@@ -165,9 +173,11 @@ func newCaller(key order.Key, hash keyHash, secret func() []byte) *Caller {
 // All iterates over the keys as the policy has them, in no particular order. They must not be changed.
 func (k *Keys) All() iter.Seq[*order.Key] { return k.listed.All() }
 
-// LacksAnyOf reports whether a key of an earlier policy was removed.
+// LacksAnyOf reports whether a key of an earlier policy was removed or rotated.
 func (k *Keys) LacksAnyOf(earlier *Keys) (lacks bool) {
-	k.listed.VisitChanges(earlier.listed, func(_, after *order.Key) { lacks = lacks || after == nil })
+	k.listed.VisitChanges(earlier.listed, func(before, after *order.Key) {
+		lacks = lacks || after == nil || before != nil && after.IsRotatedAfter(before)
+	})
 	return lacks
 }
 

@@ -6,10 +6,12 @@ type metrics struct {
 	sent, lost *prometheus.CounterVec
 	unnamed    prometheus.Counter
 	waiting    prometheus.Gauge
+	spend      spendMetric
 }
 
 func newMetrics() metrics {
 	return metrics{
+		spend: newSpendMetric(),
 		sent: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "andon_signals_sent_total",
 			Help: "Traffic observations (signals) that the gateway has delivered to the control plane, by signal type.",
@@ -32,6 +34,6 @@ func newMetrics() metrics {
 // Register adds the collector's metrics to a registry. A nil collector has none.
 func (c *Collector) Register(r prometheus.Registerer) {
 	if c != nil {
-		r.MustRegister(c.sent, c.lost, c.unnamed, c.waiting)
+		r.MustRegister(c.sent, c.lost, c.unnamed, c.waiting, c.spend.dollars)
 	}
 }

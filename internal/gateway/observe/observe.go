@@ -30,6 +30,7 @@ import (
 
 	"andon/internal/domain/monitoring/markcheck"
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/spend"
 	"andon/internal/lib/queue"
 	"andon/order"
 	"andon/signaltype"
@@ -51,9 +52,8 @@ type Call struct {
 	Entry           string // Entry is the configured model, if Model is its base.
 	Outcome         string
 	Request         string // Request is the request's ID.
-	Tokens          int64
 	ToolCalls       int64
-	Spend           float64 // Spend is in US dollars.
+	Charge          spend.Charge
 	Session         Session // Session is zero if the request offers no tools.
 
 	Marks *markcheck.Check // Marks is nil if the response is not checked.

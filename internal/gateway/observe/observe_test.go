@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"andon/internal/domain/spend"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -137,7 +138,7 @@ func TestEachObservationArrivesOnce(t *testing.T) {
 		c, _ := p.start(t.TempDir(), "a", nil)
 		for range 500 {
 			matches(c, 3)
-			c.Ended(&Call{Model: "m", Org: "acme", Key: "k-1", User: "u", Outcome: "served", Tokens: 7, Spend: 0.001})
+			c.Ended(&Call{Model: "m", Org: "acme", Key: "k-1", User: "u", Outcome: "served", Charge: spend.Charge{Input: 7, Dollars: 0.001}})
 			c.Ended(&Call{Model: "m", Org: "andon-drill"})
 			c.Add(order.GatewaySignal{Type: signaltype.FilterMatched, Org: "andon-eval"})
 			time.Sleep(30 * time.Millisecond)
@@ -436,7 +437,7 @@ func TestUnusualHours(t *testing.T) {
 // BenchmarkEnded measures what a call costs in the queue and in the worker together.
 func BenchmarkEnded(b *testing.B) {
 	c := New(Config{Dir: b.TempDir(), Pseudonym: pseudonym})
-	call := Call{Model: "sim-large", Org: "acme", Key: "k-1", User: "u-1", Outcome: "served", Tokens: 30}
+	call := Call{Model: "sim-large", Org: "acme", Key: "k-1", User: "u-1", Outcome: "served", Charge: spend.Charge{Input: 30}}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		if c.Ended(&call); i%1024 == 0 {

@@ -31,11 +31,11 @@ type trafficTotals struct {
 }
 
 type trafficKey struct {
-	model, entry, org, key, user, outcome string
-	isAfterFailure                        bool
-	facts                                 outcomes.Facts
-	models                                outcomes.Models
-	servedVersion                         ShortName
+	model, entry, org, key, user, outcome, cost string
+	isAfterFailure                              bool
+	facts                                       outcomes.Facts
+	models                                      outcomes.Models
+	servedVersion                               ShortName
 }
 
 // noteFailure gives a model's later requests rows of their own. A row is dated by its first request, so the figures
@@ -52,6 +52,7 @@ func (t *trafficTotals) noteFailure(model string) {
 type trafficRow struct {
 	first, last                 time.Time
 	requests, tokens, toolCalls int64
+	output, cached              int64 // parts of tokens
 	checked, marked             [len(mark.Checked)]int64
 	spend                       float64
 	wait, pause                 time.Duration // of all its requests together
@@ -60,9 +61,11 @@ type trafficRow struct {
 func (r *trafficRow) add(call *Call, at time.Time) {
 	r.last = at
 	r.requests++
-	r.tokens = signaltype.Sum(r.tokens, max(call.Tokens, 0))
+	r.tokens = signaltype.Sum(r.tokens, signaltype.Sum(max(call.Charge.Input, 0), max(call.Charge.Output, 0)))
+	r.output = signaltype.Sum(r.output, max(call.Charge.Output, 0))
+	r.cached = signaltype.Sum(r.cached, max(call.Charge.Cached, 0))
 	r.toolCalls = signaltype.Sum(r.toolCalls, max(call.ToolCalls, 0))
-	r.spend += call.Spend
+	r.spend += call.Charge.Dollars
 	r.wait += call.Wait
 	verdicts := call.Marks.Verdicts()
 	for i := range mark.Checked {
@@ -78,7 +81,7 @@ func (r *trafficRow) add(call *Call, at time.Time) {
 
 func newTrafficKey(call *Call) trafficKey {
 	return trafficKey{model: call.Model, entry: call.Entry, org: call.Org, key: call.Key, user: call.User, outcome: call.Outcome, facts: call.Facts,
-		models: call.Models, servedVersion: call.ServedVersion}
+		cost: call.Charge.Classify(), models: call.Models, servedVersion: call.ServedVersion}
 }
 
 // beginPeriod starts a period, unless one is running.
@@ -138,10 +141,12 @@ func describeAlone(call *Call, at time.Time) observation {
 func describeRow(key *trafficKey, row *trafficRow) observation {
 	amounts := map[string]int64{}
 	for name, x := range map[string]float64{
-		signaltype.Requests:  float64(row.requests),
-		signaltype.Tokens:    float64(row.tokens),
-		signaltype.ToolCalls: float64(row.toolCalls),
-		signaltype.Spend:     row.spend,
+		signaltype.Requests:     float64(row.requests),
+		signaltype.Tokens:       float64(row.tokens),
+		signaltype.OutputTokens: float64(row.output),
+		signaltype.CachedTokens: float64(row.cached),
+		signaltype.ToolCalls:    float64(row.toolCalls),
+		signaltype.Spend:        row.spend,
 	} {
 		if x > 0 {
 			amounts[name] = signaltype.Millionths(x)
@@ -161,6 +166,7 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 	models.ServedVersion = string(bytes.TrimRight(key.servedVersion[:], "\x00"))
 	models.AddTo(data)
 	data["outcome"] = key.outcome
+	data["cost"] = key.cost
 	if key.entry != "" {
 		data["entry"] = key.entry
 	}

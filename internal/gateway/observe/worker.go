@@ -160,6 +160,7 @@ func (w *worker) drainQueues() time.Time {
 		}
 		if !call.IsCheck {
 			w.countTraffic(&call, now)
+			w.collector.spend.countRequest(&call)
 		}
 		if len(w.traffic.rows) >= maxKeyRows {
 			w.endTrafficPeriod(now)

@@ -10,10 +10,12 @@ package questions
 import (
 	"cmp"
 	"encoding/json/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"andon/internal/domain/explain"
+	"andon/internal/domain/limit"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/follow"
@@ -38,6 +40,8 @@ type Responder struct {
 	Mode string // as configured
 
 	Guard     *guard.Guard
+	Clock     *follow.Clock
+	Limits    *limit.Limiter
 	Sealer    *sealedid.Sealer
 	Decisions *explain.Log
 	Recorder  *record.Recorder
@@ -233,7 +237,21 @@ func (r *Responder) respondWithTraffic(m bus.Msg) {
 		r.Signals.Flush(func() { send(m, &order.Traffic{Gateway: r.Name}) })
 		return
 	}
+	if q.Counter != "" {
+		send(m, r.listBuckets(q.Counter))
+		return
+	}
 	send(m, r.countTraffic(&q))
+}
+
+// listBuckets returns the gateway's own counts under one limit.
+func (r *Responder) listBuckets(counter string) *order.Traffic {
+	var buckets []order.BucketCount
+	for hash, used := range r.Limits.ListOwn(r.Limits.Now(r.Clock.Mono()), counter) {
+		buckets = append(buckets, order.BucketCount{Hash: hash, Used: used})
+	}
+	slices.SortFunc(buckets, func(a, b order.BucketCount) int { return cmp.Compare(b.Used, a.Used) })
+	return &order.Traffic{Gateway: r.Name, Buckets: buckets[:min(len(buckets), order.MaxBucketCounts)]}
 }
 
 func (r *Responder) countTraffic(q *order.TrafficAsk) *order.Traffic {

@@ -1,12 +1,12 @@
 package snapshot
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/correction"
 	"andon/internal/domain/execution/ready"
@@ -87,7 +87,7 @@ func (d *draft) addLimits(policy *policyView, now int64) {
 		if c.Params.Window > 0 {
 			l.Window = c.Params.Window.String()
 		}
-		byCounter[cmp.Or(c.Counter, c.ID)] = len(d.out.Limits)
+		byCounter[c.NameCounter(time.Now())] = len(d.out.Limits)
 		d.out.Limits = append(d.out.Limits, l)
 	}
 	isListed := func(counter string) bool {

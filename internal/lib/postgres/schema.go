@@ -17,7 +17,7 @@ var schema1 string
 
 // migrations[i] upgrades the schema from version i to i+1. A node runs it when it starts, possibly beside a leader
 // of the previous release, so a migration must be quick and may only add to the schema.
-var migrations = []string{schema1, usagetable.Schema(`text COLLATE "C"`, "")}
+var migrations = []string{schema1, usagetable.Schema(`text COLLATE "C"`, ""), usagetable.CostSchema(`text COLLATE "C"`)}
 
 // installation says whose data the database has, and in which form.
 type installation struct {

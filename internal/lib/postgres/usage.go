@@ -32,7 +32,7 @@ func (db *DB) CopyUsage(ctx context.Context, to *usagetable.Table) error {
 		if err != nil || found.Schema < usageSchema {
 			return err
 		}
-		from := usagetable.Table{Database: usageDatabase{db: db, query: s.snapshot.Query}}
+		from := usagetable.Table{Database: usageDatabase{db: db, query: s.snapshot.Query}, LacksCosts: found.Schema == usageSchema}
 		return from.CopyTo(ctx, to)
 	})
 }

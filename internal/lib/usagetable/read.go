@@ -95,15 +95,22 @@ func (t *Table) ReadFirstPage(ctx context.Context, b Bucket) ([]Row, error) {
 
 // readPage returns the first rows of a bucket that meet a condition, sorted by key.
 func (t *Table) readPage(ctx context.Context, b Bucket, condition Statement) ([]Row, error) {
+	r := Row{Bucket: b}
+	names := "first_ms, last_ms, requests, served, " + keyColumns
+	columns := []any{&r.First, &r.Last, &r.Requests, &r.Served, &r.Model, &r.Derivative, &r.Version, &r.ServedVersion, &r.Org, &r.APIKey}
+	if !t.LacksCosts {
+		for i, field := range r.listFields() {
+			names += ", " + costColumns[i]
+			columns = append(columns, field)
+		}
+	}
 	s := Statement{
-		SQL: "SELECT first_ms, last_ms, requests, served, " + keyColumns + " FROM andon_usage WHERE hours = ? AND start_ms = ?" +
+		SQL: "SELECT " + names + " FROM andon_usage WHERE hours = ? AND start_ms = ?" +
 			condition.SQL + " ORDER BY " + keyColumns + " LIMIT ?",
 		Args: append([]any{b.Hours, b.Start}, condition.Args...),
 	}
 	s.Args = append(s.Args, PageRows)
 	var page []Row
-	r := Row{Bucket: b}
-	columns := []any{&r.First, &r.Last, &r.Requests, &r.Served, &r.Model, &r.Derivative, &r.Version, &r.ServedVersion, &r.Org, &r.APIKey}
 	err := t.Query(ctx, s, columns, func() { page = append(page, r) })
 	return page, err
 }

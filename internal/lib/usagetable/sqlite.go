@@ -22,7 +22,7 @@ type sqliteFile struct {
 }
 
 // OpenFile returns the table in an SQLite file, or in memory if path is empty. The first use opens or creates it.
-func OpenFile(path string) *Table { return &Table{&sqliteFile{path: path}} }
+func OpenFile(path string) *Table { return &Table{Database: &sqliteFile{path: path}} }
 
 // CopyFile copies one moment of a table's file to a new file, while a control plane may be writing.
 func CopyFile(ctx context.Context, path, to string) error {
@@ -72,11 +72,24 @@ func (f *sqliteFile) connectLocked(ctx context.Context) error {
 		return err
 	}
 	db.SetMaxOpenConns(1)
-	if _, err := db.Exec(Schema("text", "WITHOUT ROWID")); err != nil {
+	if err := migrate(db); err != nil {
 		return errors.Join(fmt.Errorf("cannot open %s: %w", f.path, err), db.Close())
 	}
 	f.db = db
 	return nil
+}
+
+// migrate creates the tables, or adds what an earlier release's tables lack.
+func migrate(db *sql.DB) error {
+	if _, err := db.Exec(Schema("text", "WITHOUT ROWID")); err != nil {
+		return err
+	}
+	var version int
+	if err := db.QueryRow("PRAGMA user_version").Scan(&version); err != nil || version > 0 {
+		return err
+	}
+	_, err := db.Exec("BEGIN; " + CostSchema("text") + "; PRAGMA user_version = 1; COMMIT")
+	return err
 }
 
 // Query implements Database.

@@ -1,4 +1,4 @@
-// Package usagetable stores who has used which model, in one SQL table on SQLite or PostgreSQL.
+// Package usagetable stores who has used which model and at what cost, in SQL tables on SQLite or PostgreSQL.
 //
 // Guarantees:
 //   - Both databases run the same statements, and every value is a parameter.
@@ -11,6 +11,7 @@ import (
 	"context"
 	"encoding/json/v2"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -29,6 +30,19 @@ func Schema(text, options string) string {
 		PRIMARY KEY (hours, start_ms, `+keyColumns+`)) %[2]s;
 	CREATE TABLE IF NOT EXISTS andon_usage_progress (one integer PRIMARY KEY, revision bigint NOT NULL, data text NOT NULL);
 	INSERT INTO andon_usage_progress VALUES (1, 0, '') ON CONFLICT DO NOTHING`, text, options)
+}
+
+// costColumns are the columns of Costs, in its order.
+var costColumns = []string{"measured", "input_tokens", "output_tokens", "cost", "estimated", "unpriced", "unpriced_input", "unpriced_output", "unpriced_cached", "moved"}
+
+// CostSchema returns the statements that add the costs and the last use of each API key to the tables of Schema.
+// They rewrite no row.
+func CostSchema(text string) string {
+	var sql strings.Builder
+	for _, column := range costColumns {
+		sql.WriteString("ALTER TABLE andon_usage ADD COLUMN " + column + " bigint NOT NULL DEFAULT 0;\n")
+	}
+	return sql.String() + "CREATE TABLE andon_key_use (api_key " + text + " PRIMARY KEY, last_ms bigint NOT NULL)"
 }
 
 // Statement is SQL with a question mark for each argument.
@@ -50,7 +64,10 @@ type Database interface {
 }
 
 // Table is the table in one database.
-type Table struct{ Database }
+type Table struct {
+	Database
+	LacksCosts bool // The database does not have CostSchema yet, so it can only be scanned.
+}
 
 // The values of Bucket.Hours.
 const (
@@ -84,6 +101,25 @@ func (k *Key) listValues() []any {
 type Counts struct {
 	Requests, Served int64
 	First, Last      int64 // when the first and the last one ended, in Unix milliseconds
+	Costs
+}
+
+// Costs is what some requests have used. Releases before 0.8 have stored none of it.
+type Costs struct {
+	Measured      int64 // the served requests that these figures cover; the cost of the others is unknown
+	Input, Output int64 // tokens
+	Cost          int64 // millionths of a US dollar, at the prices of that time
+	Estimated     int64 // requests with a cost for which the provider reported no usage
+
+	// These requests and tokens had no price, so Cost lacks them.
+	Unpriced, UnpricedInput, UnpricedOutput, UnpricedCached int64
+
+	Moved int64 // requests that asked for this model, and that the row of their fallback counts too
+}
+
+// listFields returns the addresses of the values of costColumns.
+func (c *Costs) listFields() [10]*int64 {
+	return [...]*int64{&c.Measured, &c.Input, &c.Output, &c.Cost, &c.Estimated, &c.Unpriced, &c.UnpricedInput, &c.UnpricedOutput, &c.UnpricedCached, &c.Moved}
 }
 
 // Add includes further requests.
@@ -94,6 +130,10 @@ func (c *Counts) Add(more Counts) {
 	c.Last = max(c.Last, more.Last)
 	c.Requests += more.Requests
 	c.Served += more.Served
+	added := more.listFields()
+	for i, field := range c.listFields() {
+		*field += *added[i]
+	}
 }
 
 // Row is a row of the table.
@@ -115,6 +155,9 @@ type Change struct {
 	Add      []Row    // These are added to the stored counts. No two may have the same bucket and key.
 
 	DeleteThrough *Row // If it is set, this row and those before it in its bucket are deleted.
+
+	IndexesKeys   bool  // It finds the last use of each API key in the rows that an earlier release has stored.
+	ForgetsBefore int64 // The last uses before this time are deleted.
 }
 
 // ReadProgress returns what the last change has saved.
@@ -141,7 +184,13 @@ func (t *Table) Apply(ctx context.Context, c Change) error {
 		if err != nil {
 			return err
 		}
-		all = append(all, upsert)
+		all = append(all, upsert, t.buildKeyUpsert(c.Add))
+	}
+	if c.IndexesKeys {
+		all = append(all, Statement{SQL: "INSERT INTO andon_key_use AS u SELECT api_key, max(last_ms) FROM andon_usage WHERE true GROUP BY api_key" + keepLatestUse})
+	}
+	if c.ForgetsBefore > 0 {
+		all = append(all, Statement{SQL: "DELETE FROM andon_key_use WHERE last_ms < ?", Args: []any{c.ForgetsBefore}})
 	}
 	return t.Commit(ctx, all)
 }
@@ -151,17 +200,25 @@ func (t *Table) buildUpsert(rows []Row) (Statement, error) {
 	values := make([][]any, len(rows))
 	for i, r := range rows {
 		values[i] = append([]any{r.Hours, r.Start, r.First, r.Last, r.Requests, r.Served}, r.listValues()...)
+		for _, field := range r.listFields() {
+			values[i] = append(values[i], *field)
+		}
+	}
+	var costs, sums string
+	for i, column := range costColumns {
+		costs += fmt.Sprintf(", CAST(value->>%d AS bigint)", 12+i)
+		sums += fmt.Sprintf(", %[1]s = u.%[1]s + excluded.%[1]s", column)
 	}
 	data, err := json.Marshal(values)
-	sql := `INSERT INTO andon_usage AS u (hours, start_ms, first_ms, last_ms, requests, served, ` + keyColumns + `)
+	sql := `INSERT INTO andon_usage AS u (hours, start_ms, first_ms, last_ms, requests, served, ` + keyColumns + `, ` + strings.Join(costColumns, ", ") + `)
 		SELECT CAST(value->>0 AS bigint), CAST(value->>1 AS bigint), CAST(value->>2 AS bigint), CAST(value->>3 AS bigint),
-			CAST(value->>4 AS bigint), CAST(value->>5 AS bigint), value->>6, value->>7, value->>8, value->>9, value->>10, value->>11
+			CAST(value->>4 AS bigint), CAST(value->>5 AS bigint), value->>6, value->>7, value->>8, value->>9, value->>10, value->>11` + costs + `
 		FROM ` + t.ArrayFunction() + `(?) WHERE true
 		ON CONFLICT (hours, start_ms, ` + keyColumns + `) DO UPDATE SET
 			requests = u.requests + excluded.requests,
 			served = u.served + excluded.served,
 			first_ms = CASE WHEN excluded.first_ms < u.first_ms THEN excluded.first_ms ELSE u.first_ms END,
-			last_ms = CASE WHEN excluded.last_ms > u.last_ms THEN excluded.last_ms ELSE u.last_ms END`
+			last_ms = CASE WHEN excluded.last_ms > u.last_ms THEN excluded.last_ms ELSE u.last_ms END` + sums
 	return Statement{SQL: sql, Args: []any{string(data)}}, err
 }
 
@@ -174,6 +231,7 @@ func (t *Table) CopyTo(ctx context.Context, to *Table) error {
 	progress.Revision = 0
 	err = to.Commit(ctx, []Statement{
 		{SQL: "DELETE FROM andon_usage"},
+		{SQL: "DELETE FROM andon_key_use"},
 		{SQL: "UPDATE andon_usage_progress SET revision = 0, data = ?", Args: []any{progress.Data}},
 	})
 	if err != nil {

@@ -128,6 +128,7 @@ var (
 	ListModels      = NewVerb("model.list", "models")
 	RetryModel      = NewVerb("model.retry", "models", "retry")
 	ListKeys        = NewVerb("key.list", "keys", "list")
+	RotateKey       = NewVerb("key.rotate", "keys", "rotate")
 	ListJobs        = NewVerb("job.list", "callers", "jobs")
 	ListGateways    = NewVerb("gateway.list", "gateways")
 	ListOperators   = NewVerb("operator.list", "operators")

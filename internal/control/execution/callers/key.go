@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -28,6 +29,7 @@ func (c *Service) keyRoutes() []core.Route {
 		core.HandleBody(ops.CreateKey, c.createKey),
 		core.Handle(ops.ListKeys, c.listKeys),
 		core.Handle(ops.GetKey, c.getKey),
+		core.HandleBody(ops.RotateKey, c.rotateKey),
 		core.Handle(ops.RevokeKey, c.revokeKey),
 	}
 }
@@ -132,7 +134,7 @@ func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created
 		}
 		created = false
 		for _, k := range s.KeyList {
-			if !k.RevokedAt.IsZero() || kept != "" && k.Hash != kept || kept == "" && !sameCaller(k.Key, want) {
+			if !k.RevokedAt.IsZero() || kept != "" && k.Identity() != kept || kept == "" && !sameCaller(k.Key, want) {
 				continue
 			}
 			key = k.Key
@@ -178,7 +180,9 @@ func (c *Service) getKey(cl *core.Call) (api.Key, error) {
 	if err != nil {
 		return api.Key{}, err
 	}
-	return c.showKey(id), nil
+	keys := []api.Key{c.showKey(id)}
+	c.addLastUses(cl.R.Context(), keys)
+	return keys[0], nil
 }
 
 // createKey creates a caller's key. Only this response contains the secret.
@@ -209,20 +213,54 @@ func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 
 func (c *Service) listKeys(cl *core.Call) (api.KeyList, error) {
 	list := api.KeyList{Keys: []api.Key{}}
+	org := cl.Query().Get("org")
 	for k := range c.KeyIndex().All() {
-		list.Keys = append(list.Keys, namedlist.ViewKey(k))
+		if org == "" || k.Org == org {
+			list.Keys = append(list.Keys, namedlist.ViewKey(k))
+		}
 	}
+	c.addLastUses(cl.R.Context(), list.Keys)
 	return list, nil
 }
 
-// revokeKey revokes a caller's key, and adds the revocation to an incident if one is given.
+// lastUseTimeout keeps a slow usage table from delaying the revocation of a key.
+const lastUseTimeout = 500 * time.Millisecond
+
+// maxSelectedKeys is how many keys are looked up by name. Reading all is faster for more.
+const maxSelectedKeys = 500
+
+// addLastUses sets when each key was last used, unless the usage table cannot be read in time.
+func (c *Service) addLastUses(ctx context.Context, keys []api.Key) {
+	var ids []string
+	if len(keys) <= maxSelectedKeys {
+		ids = slicesx.Map(keys, func(k api.Key) string { return k.ID })
+	}
+	read := make(chan map[string]time.Time, 1)
+	c.Background("reading when API keys were used", func() {
+		last, _ := c.usage.ReadLastUses(ctx, ids) // The job that updates the table reports its errors.
+		read <- last
+	})
+	select {
+	case last := <-read:
+		for i := range keys {
+			keys[i].LastUsed = last[keys[i].ID]
+		}
+	case <-time.After(lastUseTimeout):
+	}
+}
+
+// revokeKey revokes a caller's key, and adds the revocation to an incident if one is given. A secret that a
+// rotation has replaced ends alone.
 func (c *Service) revokeKey(cl *core.Call) (api.Key, error) {
 	reason, err := cl.Reason()
 	if err != nil {
 		return api.Key{}, err
 	}
 	id := cl.R.PathValue("id")
-	_, err = c.ExecuteInQueue(cl.R.Context(), &c.revocations, cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	_, err = c.ExecuteInQueue(cl.R.Context(), &c.revocations, cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if hash, isOld := findOldSecret(s, id, cl.PastedHashes); isOld {
+			return draftEndOfSecret(s.Keys[id], hash, reason, now), nil
+		}
 		return DraftRevocation(s, cl.Op, id, reason, cl.Query().Get("incident"))
 	})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -19,17 +20,23 @@ func (c *Service) answerRevokedKeys(m bus.Msg) {
 	}
 }
 
-// listRevokedKeys returns the most recently revoked keys, newest first.
+// listRevokedKeys returns the secrets that were most recently revoked or replaced, newest first.
 func listRevokedKeys(s *state.State) (list order.RevokedKeys) {
-	var revoked []*state.KeyRecord
-	for _, key := range s.KeyList {
+	changed := slicesx.Filter(s.KeyList, func(key *state.KeyRecord) bool { return !key.RevokedAt.IsZero() || key.Rotation != nil })
+	slices.SortFunc(changed, func(a, b *state.KeyRecord) int {
+		return cmp.Compare(max(b.RevokedIn, b.RotatedIn), max(a.RevokedIn, a.RotatedIn))
+	})
+	for _, key := range changed {
+		hashes := key.RetiredHashes
 		if !key.RevokedAt.IsZero() {
-			revoked = append(revoked, key)
+			hashes = append(slices.Clip(hashes), key.Hash)
 		}
-	}
-	slices.SortFunc(revoked, func(a, b *state.KeyRecord) int { return cmp.Compare(b.RevokedIn, a.RevokedIn) })
-	for _, key := range revoked[:min(len(revoked), order.MaxRevokedKeys)] {
-		list.Keys = append(list.Keys, order.RevokedKey{ID: key.ID, Hash: key.Hash, Org: key.Org})
+		for _, hash := range slices.Backward(hashes) {
+			if len(list.Keys) == order.MaxRevokedKeys {
+				return list
+			}
+			list.Keys = append(list.Keys, order.RevokedKey{ID: key.ID, Hash: hash, Org: key.Org})
+		}
 	}
 	return list
 }

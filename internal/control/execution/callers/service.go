@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
+	"andon/internal/control/records/usage"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/syncx"
 	"andon/order"
@@ -20,6 +21,7 @@ type Service struct {
 	fleet    *fleet.Service
 	registry *registry.Service
 	preview  *preview.Service
+	usage    *usage.Service
 	jobs     *jobSharer
 
 	creations   syncx.LongMutex // the queue of commands that create API keys
@@ -29,8 +31,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, fleet: fleet, registry: registry, preview: preview, jobs: openJobSharer(c, registry)}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, preview *preview.Service, usage *usage.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, preview: preview, usage: usage, jobs: openJobSharer(c, registry)}
 }
 
 // Module returns the package's routes, actions and message handlers.

@@ -311,7 +311,7 @@ func (c *Service) findCallerKey(authorization string) (order.Key, bool) {
 		if !strings.EqualFold(scheme, "Bearer") || k == nil {
 			return order.Key{}, false
 		}
-		return k.Key, k.IsValid(c.Cfg.Now())
+		return k.Key, k.AcceptsSecret(hash, c.Cfg.Now())
 	})
 }
 

@@ -95,6 +95,7 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	if made.Replayed {
 		cl.W.Header().Set("Idempotency-Replayed", "true")
 	}
+	c.limits.AddUsage(ctx, cl.Op, &v)
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
 	cor.Counter = v.Counter     // set if the correction continues the counts of a limit that it replaces
 	cor.Covers = v.Covers
@@ -153,6 +154,11 @@ func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 	}
 	for c.listMore(cl.Op, &l) { // releases the lock in between, so that others do not wait long
 	}
+	views := make([]*api.Correction, len(l.answer.Corrections))
+	for i := range views {
+		views[i] = &l.answer.Corrections[i]
+	}
+	c.limits.AddUsage(cl.R.Context(), cl.Op, views...)
 	return l.answer, nil
 }
 
@@ -327,6 +333,7 @@ func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 			v.Warnings = addNewNotes(v.Warnings, c.listCurrentNotes(cl.R.Context(), cl.Op, v.ID, whole))
 		}
 	}
+	c.limits.AddUsage(cl.R.Context(), cl.Op, &v)
 	api.SortFindings(v.Warnings)
 	c.fleet.ConcealWarnings(cl.Op, &v)
 	return v, nil

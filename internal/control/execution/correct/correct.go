@@ -60,6 +60,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 			return made, err
 		}
 	}
+	cor.Opening = c.findOpening(ctx, cor, how.insteadOf)
 	how.Share = c.ShareFirst(ctx, op, &cor, how.Glass)
 	idem, approval := how.idem, ""
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
@@ -307,6 +308,7 @@ func (c *Service) changed(s *state.State, kind string, r *state.Record, b entry.
 	next := r.Correction
 	next.ExpiresAt = cmp.Or(b.ExpiresAt, next.ExpiresAt)
 	next.ReviewBy = cmp.Or(b.ReviewBy, next.ReviewBy)
+	next.NoReminder = next.NoReminder && next.ReviewBy.IsZero()
 	next.Share = cmp.Or(b.Share, next.Share)
 	if b.ReviewBy.IsZero() && !next.ReviewBy.IsZero() && !next.ReviewBy.After(now) {
 		next.ReviewBy = time.Time{} // overdue and unchanged: not an error here
@@ -352,9 +354,10 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 		}
 		now = c.StartSpanAt(now)
 		b := entry.ChangedBody{ID: id, Reason: x.Reason, ReviewBy: core.UTC(x.ReviewBy)}
-		if b.ReviewBy.IsZero() && (r.ExpiresAt.IsZero() || r.ExpiresAt.After(now.Add(state.DefaultReview))) {
+		if b.ReviewBy.IsZero() && !r.IsStanding() && (r.ExpiresAt.IsZero() || r.ExpiresAt.After(now.Add(state.DefaultReview))) {
 			b.ReviewBy = now.Add(state.DefaultReview)
 		}
+		b.Reminder = classifyReminder(&b, !x.ReviewBy.IsZero())
 		return c.changed(s, entry.TypeRatified, r, b, now)
 	})
 	return err

@@ -78,7 +78,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 			if cor.AppliedAt.IsZero() {
 				cor.AppliedAt = c.EarliestNow()
 			}
-			cor.ReviewBy = core.ReviewDate(&cor, now)
+			core.SetReviewDate(&cor, now)
 			if s.Correction(cor.ID) != nil {
 				return nil, errors.New("a correction in the emergency order has an ID that is already in use")
 			}

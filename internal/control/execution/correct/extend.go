@@ -30,7 +30,11 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 	if x.ReviewIn != 0 && !x.ReviewBy.IsZero() {
 		return api.BadField("review_in", "Set either \"review_in\" or \"review_by\", not both.")
 	}
-	if x.For == 0 && x.ExpiresAt.IsZero() && x.ReviewBy.IsZero() && x.ReviewIn == 0 {
+	choosesReminder := x.ReviewIn != 0 || !x.ReviewBy.IsZero()
+	if x.NoReminder && choosesReminder {
+		return api.BadField("no_reminder", "Set either a new reminder or no_reminder, not both.")
+	}
+	if x.For == 0 && x.ExpiresAt.IsZero() && !choosesReminder && !x.NoReminder {
 		return api.BadField("expires_at", "To extend a correction, set a new expiry (expires_at or for) or a new reminder (review_by or review_in).")
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -67,9 +71,25 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 		} else if b.ReviewBy.IsZero() && r.ReviewBy.IsZero() {
 			b.ReviewBy = core.ReviewDate(changedTo(r, &b), now)
 		}
+		b.Reminder = classifyReminder(&b, choosesReminder)
+		if x.NoReminder {
+			b.ReviewBy = time.Time{}
+			b.Reminder = entry.ReminderNever
+		}
 		return c.changed(s, entry.TypeExtended, r, b, now)
 	})
 	return err
+}
+
+// classifyReminder returns who has set the date of a change's reminder, or "" if the change has none.
+func classifyReminder(b *entry.ChangedBody, isChosen bool) entry.Reminder {
+	switch {
+	case b.ReviewBy.IsZero():
+		return ""
+	case isChosen:
+		return entry.ReminderChosen
+	}
+	return entry.ReminderDefault
 }
 
 func notEarlier(r *state.Record, expires time.Time) error {

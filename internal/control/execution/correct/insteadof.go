@@ -96,5 +96,6 @@ func (c *Service) continueCount(s *state.State, next *correction.Correction, ins
 			"Otherwise, apply the new limit, and then lift "+old.ID+".")
 	}
 	next.Counter = cmp.Or(old.Counter, old.ID)
+	next.Opening = old.Opening
 	return nil
 }

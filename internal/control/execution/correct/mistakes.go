@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/state"
 )
 
@@ -35,6 +36,7 @@ func (c *Service) findMistakes(ctx context.Context, request *correctionRequest) 
 	typed := request.correction
 	typed.Scope.Users = request.typedUsers
 	mistakes := c.preview.FindMistakes(&typed, &checked, request.insteadOf != "")
+	mistakes = append(mistakes, limits.FindExhausted(&checked, c.findOpening(ctx, checked, request.insteadOf), c.EarliestNow())...)
 	return append(mistakes, c.findNamesakes(ctx, request.correction, request.typedUsers)...)
 }
 
@@ -47,4 +49,16 @@ func (c *Service) requireConsent(cl *core.Call, request *correctionRequest, idem
 	}
 	mistakes := c.findMistakes(cl.R.Context(), request)
 	return mistakes, api.RequireConsent(mistakes, request.accepted)
+}
+
+// findOpening returns what a new budget starts from, or nil. A replacement continues the count of its predecessor
+// instead. The caller must not hold mu.
+func (c *Service) findOpening(ctx context.Context, cor correction.Correction, insteadOf string) *correction.Opening {
+	if !cor.IsBudget() || insteadOf != "" {
+		return nil
+	}
+	if _, err := c.registry.NameModels(&cor); err != nil { // Applying the correction reports this.
+		return nil
+	}
+	return c.limits.FindOpening(ctx, &cor)
 }

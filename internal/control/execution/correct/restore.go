@@ -47,6 +47,8 @@ func InForce(s *state.State, now time.Time) map[string]correction.Correction {
 
 func asSet(c correction.Correction) correction.Correction {
 	c.Links, c.Acknowledged, c.ReviewBy = nil, nil, time.Time{}
+	c.NoReminder = false
+	c.HasDefaultReview = false
 	return c
 }
 

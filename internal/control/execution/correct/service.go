@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/holds"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
@@ -30,6 +31,7 @@ type Service struct {
 	holds    *holds.Service
 	lists    *namedlist.Service
 	preview  *preview.Service
+	limits   *limits.Service
 
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.
@@ -62,8 +64,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, registry *registry.Service, holds *holds.Service, lists *namedlist.Service, preview *preview.Service) *Service {
-	s := &Service{Core: c, callers: callers, fleet: fleet, registry: registry, holds: holds, lists: lists, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, registry *registry.Service, holds *holds.Service, lists *namedlist.Service, preview *preview.Service, limits *limits.Service) *Service {
+	s := &Service{Core: c, callers: callers, fleet: fleet, registry: registry, holds: holds, lists: lists, preview: preview, limits: limits}
 	holds.CreateStop = s.createStopWith
 	return s
 }

@@ -21,10 +21,15 @@ func (c *Service) viewRoutes() []core.Route {
 }
 
 func ViewKey(k *state.KeyRecord) api.Key {
-	return api.Key{
+	v := api.Key{
 		ID: k.ID, Org: k.Org, User: k.User, Tier: k.Tier, Surface: k.Surface, Attributes: k.Attributes, UseCases: k.UseCases,
 		ExpiresAt: k.ExpiresAt, CreatedAt: k.CreatedAt, CreatedBy: k.CreatedBy, RevokedAt: k.RevokedAt, Revision: k.Revision,
 	}
+	if k.Rotation != nil {
+		v.RotatedAt = k.Rotation.At
+		v.OldSecretUntil = k.Rotation.PreviousUntil
+	}
+	return v
 }
 
 // States of a list at a gateway.

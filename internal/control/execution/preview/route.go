@@ -35,7 +35,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	}
 	now = c.StartSpanAt(now)
 	cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
-	cor.ReviewBy = core.ReviewDate(&cor, now)
+	core.SetReviewDate(&cor, now)
 	if err := newparams.Complete(&cor.Params); err != nil {
 		return cor, err
 	}

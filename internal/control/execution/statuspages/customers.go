@@ -207,7 +207,7 @@ func listUnannounced(s *state.State, ns []*notice.Notice) (ids []string) {
 func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
 	status := r.Status(now, org)
 	x := statuspage.Restriction{ID: r.ID, Scope: r.ScopeForOrg(), Reason: r.PublicReason,
-		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: status.EndsAt, State: r.StateAt(now)}
+		From: r.AppliedAt, ReviewBy: r.FindPromisedReview(), Until: status.EndsAt, State: r.StateAt(now)}
 	x.From = timex.Later(x.From, r.StartsAt)
 	if r.Except != nil || r.Share > 0 && r.Share < 1 {
 		x.Scope += ", with exceptions"

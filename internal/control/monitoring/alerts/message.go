@@ -44,7 +44,8 @@ type alertData struct {
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
 	Severity incident.Severity `json:"severity,omitempty"`
-	Action   *words.Action     `json:"action,omitempty"` // what a case or a doubt recommends; without details, only its verb
+	Callers  string            `json:"callers,omitempty"` // with details: a line for each caller of a limit, with what it has used
+	Action   *words.Action     `json:"action,omitempty"`  // what a case or a doubt recommends; without details, only its verb
 
 	Actuator string `json:"actuator,omitempty"` // of alert.actuator
 
@@ -186,6 +187,10 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 		}
 		q := c.composeAlert(ctx, x, &a)
 		e.addAction(&q, a.Action)
+		if a.Callers != "" && e.Details && !q.isMarked {
+			q.what.Data.Callers = a.Callers
+			q.remark = a.Callers
+		}
 		switch key := q.what.Data.Key; {
 		case a.Over:
 			q.id = messageID(sha256.Sum256(append(leaf[:], key...)))

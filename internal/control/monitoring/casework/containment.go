@@ -25,6 +25,7 @@ type Containment struct {
 
 	Agent          *api.CaseAgent // the session that Next stops, if any
 	IsAboutReports bool           // Next rolls back a change that the requests of victims share.
+	IsAboutSurge   bool           // Its subject is an API key whose usage has surged.
 	HasVictims     bool           // Its reports are about requests whose callers are victims.
 	IsAboutPrompt  bool           // Next reveals who has sent a prompt.
 }
@@ -110,14 +111,19 @@ func (c *Service) findCaseContainment(ctx context.Context, v *api.TriageCase, is
 	return id, nil
 }
 
-// suggestForPrompt returns the step of an open case about a prompt or about reports, or nil if the recorded requests suggest none.
+// suggestForPrompt returns the step of an open case about a prompt, a surge or reports, or nil if the recorded requests suggest none.
 func suggestForPrompt(s *state.State, op *state.Operator, k *incident.Case, shown *Containment) *api.Step {
 	switch {
 	case shown == nil:
 		return nil
-	case shown.Next != nil && (shown.IsAboutPrompt || shown.IsAboutReports):
+	case shown.Next != nil && (shown.IsAboutPrompt || shown.IsAboutReports || shown.IsAboutSurge):
 		reason := incident.SuggestedReason(words.Shorten(s.Book().Headline(k), maxSuggestedReason), k.Marking.Label(), k.Marking != nil && k.Marking.Need != nil)
-		return stepFor(s, op, incident.NextStep{Step: shown.Next.Step("", reason), Permission: ops.CreateCorrection.Spec.Permission.Name})
+		return stepFor(s, op, incident.NextStep{Step: shown.Next.Step("", reason), Permission: shown.Next.FindPermission()})
+	case shown.IsAboutSurge && shown.IsPending:
+		return &api.Step{Says: "look at the case, while Andon finds out what is new about the key's requests", Action: words.ShowCase.On(k.ID)}
+	case shown.IsAboutSurge:
+		says := "the key has a new secret or was revoked, so close the case when the application uses a valid one"
+		return stepFor(s, op, incident.NextStep{Says: says, Action: words.CloseCase.On(k.ID).Operand("result", "true_positive"), Permission: ops.CloseCase.Spec.Permission.Name})
 	case shown.IsPending && !shown.HasVictims:
 		return &api.Step{Says: "look at the case, while Andon finds the senders of its prompt", Action: words.ShowCase.On(k.ID)}
 	case shown.HasPrompt && len(shown.Unlinked) > 0:

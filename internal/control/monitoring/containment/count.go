@@ -38,7 +38,8 @@ func (job *countJob) reportUncounted() *casework.Containment {
 		return report
 	}
 	report.Matching = &api.MatchingRequests{Since: job.findRecent(), Incomplete: "it is still counting them"}
-	report.IsPending = slices.ContainsFunc(job.parts, func(p *part) bool { return p.IsPrompt() }) && job.liftedAt.IsZero()
+	report.IsPending = slices.ContainsFunc(job.parts, func(p *part) bool { return p.IsPrompt() || p.Surge != nil }) && job.liftedAt.IsZero()
+	report.IsAboutSurge = job.hasSurge()
 	if !report.IsPending {
 		job.recommend(report, func(p *part) []candidate { return job.listOwnCandidate(p, 0) })
 	}
@@ -65,6 +66,9 @@ func (job *countJob) countRequests(ctx context.Context) (*casework.Containment, 
 		report.UnusablePrompt = unusable
 		return report, nil
 	}
+	if err := job.findNovelties(ctx); err != nil {
+		return nil, err
+	}
 	q := job.newQuestion()
 	sum, err := job.askGateways(ctx, q, nil)
 	if err != nil {
@@ -77,7 +81,11 @@ func (job *countJob) countRequests(ctx context.Context) (*casework.Containment, 
 		}
 	}
 	report := job.summarizeCounts(q.Recent)
+	report.IsAboutSurge = job.hasSurge()
 	job.recommend(report, func(p *part) []candidate {
+		if p.Surge != nil {
+			return job.listSurgeCandidate(p, sum.Others)
+		}
 		if !p.IsPrompt() {
 			return job.listOwnCandidate(p, sum.Others)
 		}

@@ -1,6 +1,7 @@
 package containment
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"fmt"
@@ -62,8 +63,11 @@ type part struct {
 	asked  order.RequestSubject
 	counts order.SubjectCounts
 
+	novelty advice.Novelty // of a surge
+
+	canRotate   bool // It is the surge of an API key that Andon has issued.
 	canRollBack bool
-	isUndone    bool // Its change was undone or its API keys were revoked, so no correction is needed.
+	isUndone    bool // Its change was undone or its API keys were revoked or rotated, so no correction is needed.
 	isCommon    bool // Its prompt has become common text since it became the subject.
 }
 
@@ -86,13 +90,13 @@ func (c *Service) describeBasis(s *state.State, id string) string {
 		if !k.IsOpen() || k.Exercise {
 			return ""
 		}
-		fmt.Fprint(&basis, id, countCampaigns(s, id))
+		fmt.Fprint(&basis, id, countCampaigns(s, id), findLastKeyChange(s, id))
 	} else {
 		in := s.Book().Incident(id)
 		if in == nil || in.Status == incident.StatusClosed || in.Kind != incident.Real {
 			return ""
 		}
-		fmt.Fprint(&basis, id, in.Status, in.Severity, in.Subject, in.Cases, in.Merged, countCampaigns(s, in.Cases...))
+		fmt.Fprint(&basis, id, in.Status, in.Severity, in.Subject, in.Cases, in.Merged, countCampaigns(s, in.Cases...), findLastKeyChange(s, in.Cases...))
 		own = subjects.ListCorrections(s, in)
 	}
 	for _, finding := range s.Book().ListFindings(nil, id) {
@@ -116,6 +120,22 @@ func countCampaigns(s *state.State, cases ...string) (count int) {
 		}
 	}
 	return count
+}
+
+// findLastKeyChange returns the latest entry that has rotated or revoked an API key of some cases' first signals, or 0.
+func findLastKeyChange(s *state.State, cases ...string) (entry uint64) {
+	for _, id := range cases {
+		k := s.Book().Case(id)
+		if len(k.Signals) == 0 {
+			continue
+		}
+		for _, keyID := range s.Book().Signal(k.Signals[0]).Subject.Keys {
+			if key := s.Keys[keyID]; key != nil {
+				entry = max(entry, key.RotatedIn, key.RevokedIn)
+			}
+		}
+	}
+	return entry
 }
 
 // listOtherCorrections returns the newest active corrections that may have been applied for a case or an incident
@@ -188,6 +208,10 @@ func (job *countJob) addPart(s *state.State, subject subjects.Subject) {
 			p.Callers.Keys = keys
 		}
 		p.asked.Callers = &correction.Scope{Users: p.Callers.Users, Orgs: p.Callers.Orgs, Keys: p.Callers.Keys}
+		if key := s.Keys[cmp.Or(subject.Callers.Keys...)]; subject.Surge != nil && key != nil {
+			p.canRotate = true
+			p.isUndone = p.isUndone || key.Rotation != nil && key.Rotation.At.After(subject.Surge.Since)
+		}
 	}
 	job.parts = append(job.parts, p)
 }

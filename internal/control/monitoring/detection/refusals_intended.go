@@ -2,6 +2,7 @@ package detection
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,7 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outcomes"
@@ -107,9 +108,7 @@ func (j *refusalJob) countIntended(ctx context.Context, now time.Time) error {
 	j.watchFilters(now)
 	return j.readSignals(ctx, &j.intended.position, func(records []signallog.Record) error {
 		records = slicesx.Filter(records, func(r signallog.Record) bool { return r.Type == signaltype.TrafficCalls && r.Gateway() != "" })
-		if err := j.announceUsedLimits(ctx, records); err != nil {
-			return err // The records are read again, so nothing may have counted them yet.
-		}
+		j.noteLimitRefusals(records)
 		for i := range records {
 			j.intended.count(&records[i])
 		}
@@ -165,33 +164,16 @@ func (in *intendedRefusals) judgeFilter(problem refusing.Problem, complete time.
 	return refusing.IsOver(problem, complete, &f.requests), !f.lastMatch.IsZero()
 }
 
-// announceUsedLimits records the first refusal by each long limit in each of its windows.
-func (j *refusalJob) announceUsedLimits(ctx context.Context, records []signallog.Record) error {
-	refusedAt := map[string]time.Time{}
+// noteLimitRefusals passes on who has been refused by a limit that it has used up.
+func (j *refusalJob) noteLimitRefusals(records []signallog.Record) {
 	for i := range records {
-		if !hasCause(&records[i], outcomes.CauseLimitUsed) {
+		r := &records[i]
+		if !hasCause(r, outcomes.CauseLimitUsed) {
 			continue
 		}
-		if row, _ := records[i].ReadRow(); row.Refusal.Cause == outcomes.CauseLimitUsed {
-			refusedAt[row.Refusal.Correction] = timex.Later(refusedAt[row.Refusal.Correction], row.At)
+		if row, _ := r.ReadRow(); row.Refusal.Cause == outcomes.CauseLimitUsed {
+			caller := limits.Refused{Org: cmp.Or(r.Subject.Orgs...), Key: cmp.Or(r.Subject.Keys...), Model: cmp.Or(r.Subject.Models...)}
+			j.Limits.NoteRefusal(row.Refusal.Correction, caller, row.At)
 		}
 	}
-	draftEntries := func(s *state.State) (drafts []core.Draft) {
-		for _, id := range slices.Sorted(maps.Keys(refusedAt)) {
-			r := s.Correction(id)
-			if r == nil || r.Kind != correction.Rate || r.EndRecorded() {
-				continue
-			}
-			window := time.Duration(r.Params.Window)
-			if window >= refusing.MinLimitWindow && refusedAt[id].Sub(s.Alert.UsedLimits[id]) >= window {
-				drafts = append(drafts, core.Draft{Kind: refusing.TypeLimitUsed, Body: refusing.LimitUsed{Correction: id}})
-			}
-		}
-		return drafts
-	}
-	if len(refusedAt) == 0 || len(core.Read(j.Core, draftEntries)) == 0 {
-		return nil
-	}
-	_, err := j.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return draftEntries(s), nil })
-	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/failovers"
+	"andon/internal/control/execution/limits"
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/casework"
@@ -52,6 +53,9 @@ type Service struct {
 
 	// ListProblems returns the rises of marks. It comes from package ratings.
 	ListProblems func() []quality.Problem
+
+	// Limits is told about refusals. It must be set before the control plane starts.
+	Limits *limits.Service
 
 	// Failovers has the advice on outages. It must be set before the control plane starts.
 	Failovers *failovers.Service

@@ -1,7 +1,9 @@
 package subjects
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -132,14 +134,22 @@ func (r Reader) completeCase(ctx context.Context, sources *caseSources) ([]Subje
 		return prompts, err
 	}
 	callers := sources.callers
+	surges := map[string]*defaultcase.Surge{}
 	for _, id := range sources.originals {
 		original, err := r.Signals.FindSubject(id)
 		if err != nil {
 			return nil, err
 		}
+		if surge := defaultcase.ReadSurge(original.Type, original.Data); surge != nil {
+			surges[cmp.Or(original.Subject.Keys...)] = surge // The oldest signal comes last, and shows what was new.
+			continue
+		}
 		callers = append(callers, original.Subject)
 	}
 	grouped := groupCallers(callers)
+	for _, key := range slices.Sorted(maps.Keys(surges)) {
+		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: []string{key}}, Surge: surges[key]})
+	}
 	if len(sources.affected) > 0 {
 		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: sources.affected}, AreAffected: true})
 	}

@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -39,6 +40,8 @@ type Subject struct {
 	Agent   *api.CaseAgent
 	Callers incident.Subject // either users with their organizations, or API keys
 	Change  string
+
+	Surge *defaultcase.Surge // when the usage of the one API key in Callers has become unusual
 
 	AreAffected bool // The callers suffer from the problem and do not cause it, so a block is no remedy.
 

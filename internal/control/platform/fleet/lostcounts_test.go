@@ -31,7 +31,7 @@ func TestCountDoubts_LastForOneWindow(t *testing.T) {
 		"replaces an unknown limit":  {time.Minute, 2 * time.Minute, "c-3", true},
 	} {
 		cor := &correction.Correction{Kind: correction.Rate, AppliedAt: lost.Add(tc.applied), Counter: tc.counter,
-			Params: correction.Params{Window: correction.Duration(time.Hour)}}
+			Params: correction.Params{Window: correction.Window(time.Hour)}}
 		var found Findings
 		since := findCountingStart(cor, func(id string) *state.Record { return replaced[id] })
 		addCountDoubts(&found, cor, losses, since, lost.Add(tc.now))

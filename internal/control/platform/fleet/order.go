@@ -77,10 +77,10 @@ func (c *Service) descent(q *order.SyncRequest, at order.Position) ([]byte, erro
 			for _, k := range slices.Clone(s.KeyList) {
 				c.YieldReadLock()
 				if s.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {
-					d.Keys = append(d.Keys, k.Hash)
+					d.Keys = append(d.Keys, k.Identity())
 				}
 				if k.RevokedAt.After(q.IssuedAt) {
-					d.Revoked = append(d.Revoked, k.Hash)
+					d.Revoked = append(d.Revoked, k.Identity())
 				}
 			}
 		}

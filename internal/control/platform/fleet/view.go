@@ -229,6 +229,9 @@ func (c *Service) ViewOutline(s *state.State, op *state.Operator, r *state.Recor
 
 func (c *Service) outline(s *state.State, r *state.Record) api.Correction {
 	v := api.Correction{Correction: r.WithoutJudges(), CreatedBy: r.CreatedBy, ListSize: s.MeasureList(&r.Correction)}
+	if v.Opening != nil { // The amounts can be many, and only some operators may see who has used how much.
+		v.Opening = &correction.Opening{Month: v.Opening.Month, Incomplete: v.Opening.Incomplete}
+	}
 	v.KeptBy = r.KeptBy
 	v.Context = s.FindContext(&r.Correction)
 	v.Incident = cmp.Or(s.Book().IncidentOf(r.ID), r.Incident) // It may have moved to another.

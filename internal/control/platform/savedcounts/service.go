@@ -153,19 +153,29 @@ func (c *Service) ListLostCounts() []counts.Loss {
 	return nil
 }
 
+// SumUse returns what all gateways have counted under some rules, by rule and bucket. They report within a second.
+func (c *Service) SumUse(rules map[string]bool) map[string]map[[16]byte]counts.Use {
+	now := c.EarliestNow()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.book.SumUse(rules, now)
+}
+
 // tidy deletes the counts that no limit needs any more.
 func (c *Service) tidy(now time.Time) {
 	c.mu.Lock()
 	ended := c.book.ListRules()
 	c.mu.Unlock()
 	capsSessions := false
+	isCounting := map[string]bool{}
 	c.View(func(s *state.State) {
 		for _, r := range s.Unended {
 			capsSessions = capsSessions || counts.CapsSessions(&r.Correction)
-			delete(ended, cmp.Or(r.Counter, r.ID))
+			isCounting[cmp.Or(r.Counter, r.ID)] = true
 		}
-		for id := range ended {
-			ended[id] = s.Correction(id) != nil // An unknown name can belong to an emergency order, or to a restoration.
+		for name := range ended {
+			id := correction.TrimMonth(name)
+			ended[name] = !isCounting[id] && s.Correction(id) != nil // An unknown name can belong to an emergency order, or to a restoration.
 		}
 	})
 	c.mu.Lock()

@@ -20,7 +20,7 @@ import (
 // its window. It names the API key that has spent most. The caller must not hold the state's lock.
 func (c *Service) WarnOfEarlierSpend(ctx context.Context, cor *correction.Correction) []api.Warning {
 	isEnforced := api.NewCorrectionStatus(cor, "active", time.Time{}).Enforced()
-	if !cor.IsSpendLimit() || cor.Counter != "" || !isEnforced {
+	if !cor.IsSpendLimit() || cor.Counter != "" || cor.IsBudget() || !isEnforced {
 		return nil
 	}
 	now := c.Cfg.Now().UTC()
@@ -73,7 +73,7 @@ func describeEarlierSpend(s *state.State, cor *correction.Correction, byKey []ap
 		name, words.Cost(*top.Cost), nameWindow(cor.Params.Window), more, block.Command())
 }
 
-func nameWindow(window correction.Duration) string {
+func nameWindow(window correction.Window) string {
 	switch time.Duration(window) {
 	case time.Minute:
 		return "minute"

@@ -134,7 +134,7 @@ func (s usageSums) fillRows(v *api.Usage) {
 
 func newUsageRow(sum *order.UsageSum) api.UsageRow {
 	row := api.UsageRow{Name: sum.Name, Outcomes: map[string]int64{}, InputTokens: sum.Input, OutputTokens: sum.Output,
-		Unpriced: sum.Unpriced, P50MS: sum.Latency.Percentile(50), P95MS: sum.Latency.Percentile(95)}
+		Estimated: sum.Estimated, Unpriced: sum.Unpriced, P50MS: sum.Latency.Percentile(50), P95MS: sum.Latency.Percentile(95)}
 	for i, n := range sum.Outcomes {
 		if n > 0 && i < len(order.Outcomes) {
 			row.Outcomes[order.Outcomes[i]] = n

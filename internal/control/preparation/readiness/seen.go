@@ -192,7 +192,7 @@ type peaksSeen struct {
 func (c *Service) traffic(ctx context.Context) (t *plan.Traffic, gap string) {
 	limit := int64(1) << 40
 	unreached := correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{noOrg}}, Reason: "readiness",
-		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}}
+		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Window(time.Second), Per: "model"}}
 	question := registry.Question{Subject: order.SubjectLive, Body: unreached, Within: trafficTime, Period: c.registry.FindKeptPeriod()}
 	answers, err := registry.Ask[peaksSeen](ctx, c.registry, question, nil)
 	if err != nil {

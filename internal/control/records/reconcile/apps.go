@@ -33,12 +33,12 @@ func forgottenApps(s *state.State, held *order.State) (out []entry.RecoveredApp)
 	}
 	own := make(map[string][]string, len(s.KeyList))
 	for _, k := range s.KeyList {
-		own[k.Hash] = k.UseCases
+		own[k.Identity()] = k.UseCases
 	}
 	added := map[string][]string{}
 	for i := range held.Keys {
 		k := &held.Keys[i]
-		declared, known := own[k.Hash]
+		declared, known := own[k.Identity()]
 		if !known { // it is recovered with all its use cases as its own
 			continue
 		}

@@ -35,7 +35,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		IsNew: func(k *order.Key) bool {
 			return s.Restored.Since(state.RecoveredRevocation, k.ID, s.Keys[k.ID].CreatedAt).After(held.IssuedAt)
 		},
-		Revoked: func(k *order.Key) bool { return s.KeyHashes[k.Hash] != nil || !newest }, // a later state no longer had it
+		Revoked: func(k *order.Key) bool { return s.KeyHashes[k.Identity()] != nil || !newest }, // a later state no longer had it
 		List:    func(l order.ListRef) string { return names[l.Name] },
 	})
 	b.Corrections = forgottenCorrections(s, held, kept.Corrections, now)
@@ -51,6 +51,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		b.Apps = forgottenApps(s, held)
 	}
 	b.Revoked = unrevokedKeys(s, kept.Revoked)
+	b.Rotated = kept.Rotated
 	b.Emergencies = slicesx.Filter(held.Adopted, func(id string) bool { return !s.Adopted[id] })
 	return b
 }

@@ -15,7 +15,7 @@ import (
 // benchmarkDays is how long every key of the benchmark makes requests.
 const benchmarkDays = 30
 
-// BenchmarkListCustomers lists the customers of one of four models over 30 days. Each key uses one model every day.
+// BenchmarkListCustomers makes the report on all API keys for 30 days. Each key uses one of four models every day.
 func BenchmarkListCustomers(b *testing.B) {
 	for _, keys := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint("SQLite/keys=", keys), func(b *testing.B) {
@@ -50,6 +50,7 @@ func measureListing(b *testing.B, table *usagetable.Table, keys int) {
 		for i := range rows {
 			rows[i].Bucket = bucket
 			rows[i].Counts = usagetable.Counts{Requests: 1000, Served: 990, First: bucket.Start, Last: bucket.End() - 1}
+			rows[i].Costs = usagetable.Costs{Measured: 990, Input: 2e6, Output: 3e5, Cost: 5e6 + int64(i), Estimated: 100}
 		}
 		for page := range slices.Chunk(rows, usagetable.PageRows) {
 			check(b, table.Apply(b.Context(), usagetable.Change{Progress: saved, Add: page}))
@@ -57,8 +58,8 @@ func measureListing(b *testing.B, table *usagetable.Table, keys int) {
 		}
 	}
 	for b.Loop() {
-		totals, err := sumRows(b.Context(), table, Query{Since: midnight, Models: []string{"model-1"}})
-		if err != nil || len(totals) != keys/4 || totals[0].Requests != 1000*benchmarkDays {
+		totals, _, err := sumRows(b.Context(), table, Query{Since: midnight, ByDay: true}, nil)
+		if err != nil || len(groupRows(totals, grouping{Org: true, Key: true})) != keys || totals[0].Requests != 1000*benchmarkDays {
 			b.Fatalf("The query returns %d totals and the error %v.", len(totals), err)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/audit"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/postgres"
@@ -92,7 +94,7 @@ func (f *fixture) restart() {
 	k, err := core.New(f.config)
 	check(f.t, err)
 	gateways := registry.New(k)
-	f.Service = New(k, gateways, signallog.New(k, gateways))
+	f.Service = New(k, fleet.New(k, audit.New(k), gateways), gateways, signallog.New(k, gateways))
 	f.NoteStart()
 }
 

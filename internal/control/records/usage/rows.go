@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/usagetable"
+	"andon/signaltype"
 )
 
 // maxNameBytes is the length at which gateways cut the names in signals.
@@ -47,7 +49,8 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 	}
 	models := outcomes.DecodeModels(data)
 	model := cmp.Or(r.Subject.Models...)
-	if model == "" && models.AskedModel == "" {
+	hasFormerKey := facts.Error.Code == explain.CodeInvalidKey && len(r.Subject.Keys) > 0 // It is refused before its model is known.
+	if model == "" && models.AskedModel == "" && !hasFormerKey {
 		return nil
 	}
 	first := max(r.ObservedAt.UnixMilli(), 0)
@@ -65,6 +68,10 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 	if hasResponse(data["outcome"], facts.Result) {
 		row.Served = row.Requests
 	}
+	if data["cost"] != "" {
+		row.Costs = readCosts(r, data["cost"], row.Requests)
+		row.Measured = row.Served
+	}
 	if models.AskedModel == "" {
 		return []usagetable.Row{row}
 	}
@@ -74,9 +81,31 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 	asked.ServedVersion = ""
 	if model == "" {
 		asked.Served = row.Served
+		asked.Costs = row.Costs
 		return []usagetable.Row{asked}
 	}
+	asked.Moved = asked.Requests
 	return []usagetable.Row{row, asked}
+}
+
+// maxAmount keeps the sums of a forged signal's amounts from overflowing.
+const maxAmount = 1 << 48
+
+// readCosts returns what the requests of a signal have used. kind is its field "cost".
+func readCosts(r *signallog.Record, kind string, requests int64) usagetable.Costs {
+	countTokens := func(name string) int64 { return max(r.Amounts[name], 0) / signaltype.Unit }
+	costs := usagetable.Costs{Output: countTokens(signaltype.OutputTokens), Cost: min(max(r.Amounts[signaltype.Spend], 0), maxAmount)}
+	costs.Input = max(countTokens(signaltype.Tokens)-costs.Output, 0)
+	switch kind {
+	case signaltype.CostEstimated:
+		costs.Estimated = requests
+	case signaltype.CostUnpriced:
+		costs.Unpriced = requests
+		costs.UnpricedInput = costs.Input
+		costs.UnpricedOutput = costs.Output
+		costs.UnpricedCached = countTokens(signaltype.CachedTokens)
+	}
+	return costs
 }
 
 // hasResponse reports whether callers can have got a part of a response. Gateways of 0.5 report no result.

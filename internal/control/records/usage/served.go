@@ -62,7 +62,7 @@ func (c *Service) refreshServed(since time.Time) {
 	ctx, cancel := context.WithTimeout(context.Background(), servedTimeout)
 	defer cancel()
 	c.moving.RLock()
-	totals, err := sumRows(ctx, c.table, Query{Since: since})
+	totals, _, err := sumRows(ctx, c.table, Query{Since: since}, c.fleet.NewTariffFinder())
 	c.moving.RUnlock()
 	if err != nil {
 		c.Log.Debug("cannot count the served versions in the usage table", "error", err)

@@ -1,4 +1,4 @@
-// Package usage knows who has used which model: by hour for two days, and by day after that. It adds up the signals
+// Package usage knows who has used which model, and at what cost: by hour for two days, and by day after that. It adds up the signals
 // traffic.calls from the signal log in the table of package usagetable.
 //
 // Guarantees:
@@ -16,15 +16,17 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/usagetable"
+	"andon/internal/ops"
 )
 
 const (
-	keptFor        = 90 * 24 * time.Hour // unless the plan has a rule for requests
+	keptFor        = 397 * 24 * time.Hour // 13 months, unless the plan has a rule for requests
 	hourlyFor      = 48 * time.Hour
 	updateInterval = 10 * time.Second
 	tidyInterval   = 10 * time.Minute
@@ -37,6 +39,7 @@ type Service struct {
 	registry *registry.Service
 	signals  *signallog.Service
 	table    *usagetable.Table
+	fleet    *fleet.Service
 
 	isNew        bool      // No gateway had connected before this start.
 	lastRecorded time.Time // when the ledger or the signal log was last written before this start
@@ -54,8 +57,8 @@ type Service struct {
 }
 
 // New returns the service. It does not touch the table yet, so a damaged one cannot prevent a start.
-func New(c *core.Core, registry *registry.Service, signals *signallog.Service) *Service {
-	s := &Service{Core: c, registry: registry, signals: signals, table: c.Cfg.Usage}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, signals *signallog.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, registry: registry, signals: signals, table: c.Cfg.Usage}
 	if s.table == nil {
 		s.table = usagetable.OpenFile("")
 	}
@@ -74,9 +77,12 @@ func (c *Service) NoteStart() {
 	}
 }
 
-// Module returns the package's job.
+// Module returns the package's route and job.
 func (c *Service) Module() core.Module {
-	return core.Module{Jobs: []core.Job{{Name: "usage table", Run: c.run}}}
+	return core.Module{
+		Routes: []core.Route{core.Handle(ops.GetCustomerUsage, c.getCustomerUsage)},
+		Jobs:   []core.Job{{Name: "usage table", Run: c.run}},
+	}
 }
 
 // Close closes the table, after the control plane has stopped.

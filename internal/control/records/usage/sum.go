@@ -26,6 +26,12 @@ type Query struct {
 	Models       []string // A base model includes its derivatives.
 	Orgs         []string
 
+	ByDay bool // Result.Days is wanted.
+
+	// SkipsEarlierBuckets leaves out an hour or a day that began before Since, even if its last requests ended later. Each
+	// request then belongs to exactly one month.
+	SkipsEarlierBuckets bool
+
 	Within time.Duration // how long to wait for a gateway's latest totals
 }
 
@@ -36,14 +42,18 @@ type Total struct {
 	Org, Key                   string
 
 	Requests    int64     // all that asked for the model or were moved to it, including refused ones
+	Moved       int64     // those that the total of their fallback counts too
 	Served      int64     // those to which the model responded
 	First, Last time.Time // when the first and the last one ended
+
+	Cost
 }
 
 // Result is the answer to a Query. A caller's hour or day counts as a whole if the time from its first to its last
 // request overlaps the query's period.
 type Result struct {
 	Totals        []Total             // sorted by model, version, organization and key
+	Days          []Day               // oldest first, without those that have no requests
 	From, Until   time.Time           // the query's period, widened to the requests that were counted
 	CompleteSince time.Time           // when the table starts; zero if it covers the installation's whole life
 	Gaps          []api.MissingRecord // never nil
@@ -64,7 +74,7 @@ func (c *Service) Sum(ctx context.Context, q Query) (Result, error) {
 		reached, err = c.readOutdatedProgress(ctx)
 	}
 	if err == nil {
-		result.Totals, err = sumRows(ctx, c.table, q)
+		result.Totals, result.Days, err = sumRows(ctx, c.table, q, c.fleet.NewTariffFinder())
 	}
 	if err != nil {
 		return result, fmt.Errorf("cannot read the usage table: %w", err)
@@ -92,7 +102,7 @@ func (c *Service) readOutdatedProgress(ctx context.Context) (progress, error) {
 }
 
 // sumRows adds up the rows that a query selects.
-func sumRows(ctx context.Context, table *usagetable.Table, q Query) ([]Total, error) {
+func sumRows(ctx context.Context, table *usagetable.Table, q Query, findTariff tariffFinder) ([]Total, []Day, error) {
 	filter := usagetable.Filter{
 		Since:  max(q.Since.UnixMilli(), 0),
 		Models: slicesx.Map(q.Models, cleanName),
@@ -102,8 +112,15 @@ func sumRows(ctx context.Context, table *usagetable.Table, q Query) ([]Total, er
 		filter.Until = max(q.Until.UnixMilli(), 1)
 	}
 	sums := map[usagetable.Key]*usagetable.Counts{}
+	days := daySums{}
 	err := table.Scan(ctx, filter, func(page []usagetable.Row) error {
 		for _, row := range page {
+			if q.SkipsEarlierBuckets && row.Start < filter.Since {
+				continue
+			}
+			if q.ByDay && !order.ReservedOrg(row.Org) {
+				days.add(&row, findTariff)
+			}
 			if sum := sums[row.Key]; sum != nil {
 				sum.Add(row.Counts)
 			} else {
@@ -113,7 +130,7 @@ func sumRows(ctx context.Context, table *usagetable.Table, q Query) ([]Total, er
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	totals := make([]Total, 0, len(sums))
 	for key, sum := range sums {
@@ -125,13 +142,15 @@ func sumRows(ctx context.Context, table *usagetable.Table, q Query) ([]Total, er
 			Org:           key.Org,
 			Key:           key.APIKey,
 			Requests:      sum.Requests,
+			Moved:         sum.Moved,
 			Served:        sum.Served,
 			First:         time.UnixMilli(sum.First).UTC(),
 			Last:          time.UnixMilli(sum.Last).UTC(),
+			Cost:          priceCounts(&key, sum, findTariff),
 		})
 	}
 	slices.SortFunc(totals, compareTotals)
-	return totals, nil
+	return totals, days.list(), nil
 }
 
 // compareTotals is the order of Result.Totals.

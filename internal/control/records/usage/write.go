@@ -24,6 +24,8 @@ type progress struct {
 
 	Departures int       `json:"departures,omitzero"` // how many departures of gateways were checked for a gap
 	LostDisk   time.Time `json:"lost_disk,omitzero"`  // the latest loss of a disk that was checked
+
+	HasKeyUse bool `json:"has_key_use,omitzero"` // The last use of each API key includes the rows of earlier releases.
 }
 
 // catchUp adds the signals that the log has now, and returns the progress after that.
@@ -43,6 +45,8 @@ func (c *Service) catchUp(ctx context.Context) (progress, error) {
 			}
 			added = buildRows(records)
 			change.Add = added
+			change.IndexesKeys = !c.progress.HasKeyUse
+			c.progress.HasKeyUse = true
 			c.noteGaps(records)
 			isDone = len(records) == 0 || c.progress.Signal >= target
 			reached = c.progress
@@ -194,6 +198,7 @@ func (c *Service) tidyPage(ctx context.Context, hours int64) (hasChanged bool, e
 		change.DeleteThrough = new(page[len(page)-1])
 		if isExpired {
 			c.progress.forgetBefore(end)
+			change.ForgetsBefore = bucket.End()
 			return nil
 		}
 		for i := range page {

@@ -181,7 +181,7 @@ func (c *Service) countAnswered(ctx context.Context, models []string, asks []ord
 	if err != nil || x.ByOrg != nil && !x.HasGaps || slices.Contains(versions, noVersion) {
 		return x, err
 	}
-	table, err := c.readUsage(ctx, models, usage.Query{Since: x.From, Until: x.Until})
+	table, err := c.usage.SumCustomers(ctx, usage.Query{Models: models, Since: x.From, Until: x.Until})
 	if err != nil {
 		c.Log.Warn("cannot read which customers have used a model, so an incident's counts are incomplete", "error", err)
 		return x, nil

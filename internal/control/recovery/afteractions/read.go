@@ -20,7 +20,6 @@ import (
 func (c *Service) readRoutes() []core.Route {
 	return []core.Route{
 		core.Handle(ops.ListCorrectiveActions, c.listCorrectiveActions),
-		core.Handle(ops.GetCustomerUsage, c.getCustomerUsage),
 		core.Handle(ops.CountCauses, c.countCauses),
 		core.Handle(ops.GetAfterAction, c.getAfterAction),
 		core.HandleRaw(ops.ExportAfterAction.Spec, c.exportAfterAction),

@@ -114,7 +114,7 @@ func assembleService(k *core.Core) *Service {
 	verdicts := fleet.New(k, audit.New(k), gateways)
 	lists := namedlist.New(k, verdicts, gateways, traffic.New(k, verdicts, gateways, nil))
 	previews := preview.New(k, verdicts, gateways, lists, sessions.New(k), nil, nil)
-	corrections := correct.New(k, callers.New(k, verdicts, gateways, previews), verdicts, gateways, holds.New(k, gateways), lists, previews)
+	corrections := correct.New(k, callers.New(k, verdicts, gateways, previews, nil), verdicts, gateways, holds.New(k, gateways), lists, previews, nil)
 	requests := approvals.New(k, corrections, verdicts, gateways, lists, previews, nil)
 	c := New(k, verdicts, gateways, corrections, signallog.New(k, gateways), requests)
 	c.Current = func(s *incident.Signal) *incident.Signal { return s }

@@ -76,6 +76,8 @@ func setOption(n *api.NewCorrection, name, value string) bool {
 		if value != "TEXT" { // a placeholder for the terminal
 			n.Reason = value
 		}
+	case "when":
+		n.Scope.When = value
 	case "for":
 		return n.For.UnmarshalText([]byte(value)) == nil
 	default:

@@ -121,7 +121,7 @@ func lacksPrice(c *correction.Correction, price *order.Price) bool {
 // planRateLimit returns a trial that sends two requests to a bucket that is filled to one below the limit.
 func (p *planner) planRateLimit() trial {
 	params := &p.correction.Params
-	t := trial{label: "over the limit", want: Want{Within: params.Window / 2}}
+	t := trial{label: "over the limit", want: Want{Within: correction.Duration(params.Window / 2)}}
 	switch params.Metric {
 	case "concurrent":
 		t.change = func(s *subject) {

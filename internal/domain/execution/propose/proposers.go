@@ -372,7 +372,7 @@ func clampSession(b *builder) {
 
 func (b *builder) limit(o offer, metric string, n int64, window time.Duration, per string) {
 	o.toolkit = toolFrequency
-	b.add(o, correction.Rate, correction.Params{Metric: metric, Limit: &n, Window: correction.Duration(window), Per: per}, b.Scope)
+	b.add(o, correction.Rate, correction.Params{Metric: metric, Limit: &n, Window: correction.Window(window), Per: per}, b.Scope)
 }
 
 // each returns what limits count by: the most specific subject that is known.

@@ -36,6 +36,7 @@ type Entry struct {
 	Assessment  *api.Assessment // may be nil
 	Copies      []string        // the copies that its row includes; see Includes
 	StopsModels bool
+	IsBudget    bool // The status sums these up in one line, unless they may not work.
 }
 
 // StopsModels reports whether a correction is a stop of models, and not only a stop of certain callers or agents.
@@ -64,6 +65,9 @@ func Summarize(all []Entry, limit int) (ids []string, summary api.CorrectionSumm
 			if part := copies[id]; part != nil {
 				rank = min(rank, RankAssessment(part.Assessment))
 			}
+		}
+		if entry.IsBudget && rank == Other {
+			continue
 		}
 		if entry.StopsModels {
 			stops[rank] = append(stops[rank], entry)

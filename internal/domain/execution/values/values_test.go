@@ -18,7 +18,7 @@ var night = time.Date(2026, 12, 21, 3, 14, 7, 0, time.UTC)
 // A new parameter must be added to the values that approvers see.
 func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 	p := correction.Params{
-		Linked: []string{"device"}, Metric: "requests", Limit: new(int64(4)), Window: correction.Duration(time.Minute), Per: "key", OnExceed: "queue",
+		Linked: []string{"device"}, Metric: "requests", Limit: new(int64(4)), Window: correction.Window(time.Minute), Per: "key", OnExceed: "queue",
 		Disable: []string{"tool:x"}, DisablePrefixes: []string{"mcp__"}, Clamp: map[string]float64{"output_tokens": 5}, Pin: "v1", UseCase: "legal", Basis: "inferred", Action: "acknowledge",
 		AcknowledgeBy: night, Detector: "uses", Threshold: 0.7, Level: "L2", Drain: correction.Duration(time.Hour),
 		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold",

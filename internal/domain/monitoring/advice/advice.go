@@ -55,6 +55,7 @@ func Choose(candidates []Candidate, whyUncounted string) *Candidate {
 	chosen := &useful[0]
 	narrow := slices.IndexFunc(useful, func(c Candidate) bool { return c.isNarrow() })
 	switch {
+	case chosen.Action.Is(words.RotateKey): // It has no counts and no preview.
 	case whyUncounted != "":
 		chosen.Counts = nil
 		chosen.NeedsPreview = true
@@ -71,6 +72,9 @@ func Choose(candidates []Candidate, whyUncounted string) *Candidate {
 
 // Step returns the candidate as the next step of an incident, or of a case if incidentID is empty.
 func (c *Candidate) Step(incidentID, reason string) words.Step {
+	if c.Action.Is(words.RotateKey) {
+		return words.Step{Says: c.Says, Action: c.Action.Flag("reason", reason)}
+	}
 	action := c.Action.OptionalFlag("incident", incidentID)
 	if !action.Has("reason") && !action.Is(words.Rollback) {
 		action = action.Flag("reason", reason)
@@ -80,6 +84,14 @@ func (c *Candidate) Step(incidentID, reason string) words.Step {
 	}
 	action.Counts = c.Counts
 	return words.Step{Says: c.Says, Action: action}
+}
+
+// FindPermission returns the name of the permission that the candidate's action needs.
+func (c *Candidate) FindPermission() string {
+	if c.Action.Is(words.RotateKey) {
+		return "key.create"
+	}
+	return "correction.create"
 }
 
 // Advice is what the recorded requests say about the containment of a case or an incident.

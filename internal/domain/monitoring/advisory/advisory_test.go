@@ -47,7 +47,7 @@ func TestOpen_ReturnsEachKindOfAdvice(t *testing.T) {
 	for _, advice := range []*api.PeerAdvice{nil, newSample().Advice,
 		{Kind: correction.Capability, Params: correction.Params{Disable: []string{"tool:send_email"}}},
 		{Kind: correction.Capability, Params: correction.Params{Clamp: map[string]float64{"output_tokens": 500}}},
-		{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: new(int64(5)), Window: correction.Duration(time.Minute)}},
+		{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: new(int64(5)), Window: correction.Window(time.Minute)}},
 	} {
 		want := newSample()
 		want.Advice = advice

@@ -8,11 +8,9 @@ import (
 	"cmp"
 	"encoding/json/v2"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/monitoring/usage"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 )
@@ -86,32 +84,6 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 	}
 	x.Title = cleanLine(x.Title)
 	return x
-}
-
-func explainUsage(id, who string, data map[string]string) (title, text string) {
-	format := func(field string) string {
-		n, _ := strconv.ParseFloat(data[field], 64)
-		return FormatAmount(n, data["metric"])
-	}
-	const baseline = "\nThe baseline comes from the previous 14 days. A caller with little history is compared with typical callers."
-	switch data["rule"] {
-	case usage.Burst:
-		text = fmt.Sprintf("%s used %s in 10 minutes, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
-	case usage.Sustained:
-		text = fmt.Sprintf("%s used at least %s every 10 minutes for an hour or longer, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
-	default:
-		who = "a user of " + who
-		text = fmt.Sprintf("%s used %s in an hour, against %s in their busiest hour of the past week. Signal %s identifies the user.", words.Capital(who), format("used"), format("usual"), id)
-	}
-	return "Unusual usage by " + who, text + "\nThe cause may be a new batch job, a retry loop or a stolen key. If the owner does not expect this usage, set a rate limit."
-}
-
-// FormatAmount returns an amount of a metric with its unit, such as "1,200 requests" or "5.25 USD".
-func FormatAmount(n float64, metric string) string {
-	if metric == signaltype.Spend {
-		return fmt.Sprintf("%.2f USD", n)
-	}
-	return words.Number(int64(n)) + " " + words.Metric(int64(n), metric)
 }
 
 // nameSubject returns what a case is grouped by: the API key, or else the organization or the model.

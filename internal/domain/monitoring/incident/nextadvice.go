@@ -39,7 +39,7 @@ func (f *Facts) showReported(in *Incident) NextStep {
 }
 
 func (f *Facts) followAdvice(in *Incident) NextStep {
-	return NextStep{Step: f.Advice.Next.Step(in.ID, in.suggestedReason()), Permission: "correction.create"}
+	return NextStep{Step: f.Advice.Next.Step(in.ID, in.suggestedReason()), Permission: f.Advice.Next.FindPermission()}
 }
 
 // isAdviceUrgent reports whether a further correction comes before everything else.

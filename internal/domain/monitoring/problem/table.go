@@ -163,6 +163,14 @@ var (
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link,
 		Event: alertevent.Overdue,
 	})
+	Limit = declare(Kind{
+		Name: "limit", Rank: RankDegraded, Noun: "exhausted limit", Icon: "alert",
+		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link,
+	})
+	SharedLimit = declare(Kind{
+		Name: "limits", Rank: RankChore, Noun: "limit with exhausted callers", Topic: "limits", Icon: "alert",
+		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link,
+	})
 	Lapsed = declare(Kind{
 		Name: "lapsed", Rank: RankOther, Noun: "expired correction", Icon: "clock",
 		List: words.ListCorrections.New().Switch("all"), link: kinds.Correction.Link,

@@ -14,9 +14,8 @@ import (
 
 // The types of the entries.
 const (
-	TypeBegan     = "refusals.began"
-	TypeEnded     = "refusals.ended"
-	TypeLimitUsed = "limit.used"
+	TypeBegan = "refusals.began"
+	TypeEnded = "refusals.ended"
 )
 
 // Problem is one thing to fix, however many models it affects.
@@ -74,11 +73,3 @@ type Record struct {
 
 // IsOpen reports whether there is a period, and it still lasts.
 func (r Record) IsOpen() bool { return r.Cause != "" && r.EndedAt.IsZero() }
-
-// MinLimitWindow is the shortest window of a limit whose use is announced. Callers can wait for a shorter one.
-const MinLimitWindow = time.Hour
-
-// LimitUsed is the body of TypeLimitUsed, which records the first refusal by a limit in one of its windows.
-type LimitUsed struct {
-	Correction string `json:"correction"`
-}

@@ -100,6 +100,3 @@ func (e Ended) Describe() string {
 	}
 	return subject
 }
-
-// Describe returns the line in the audit log.
-func (u LimitUsed) Describe() string { return "a caller has used up limit " + u.Correction }

@@ -36,6 +36,7 @@ const ViewLabel = "View the case"
 
 var actionLabels = map[words.Verb]string{
 	words.Rollback:        "Roll back",
+	words.RotateKey:       "Rotate the key",
 	words.CloseCase:       "Close the case",
 	words.DisableActuator: "Close the route",
 	words.FindRelated:     "Find related callers",

@@ -47,6 +47,17 @@ type history struct {
 	Recent     [perHour]Amounts // that interval and those before it, newest first
 	Earlier    []Amounts        // the intervals before Recent, oldest first, back to a pause or to longIntervals
 	NextReport int64            // the first interval that may be reported
+
+	Accepted    levels // what an operator has found harmless
+	AcceptedDay int64
+}
+
+// findAccepted returns the levels that an operator has accepted within the days of the baseline.
+func (h *history) findAccepted() levels {
+	if h.Last/perDay-h.AcceptedDay > baselineDays {
+		return levels{}
+	}
+	return h.Accepted
 }
 
 // advance makes a later interval the newest one.

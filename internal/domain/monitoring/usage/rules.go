@@ -10,6 +10,7 @@ import (
 const (
 	Sustained = "sustained"
 	Burst     = "burst"
+	Runaway   = "runaway"
 )
 
 // The factors were chosen with the traces of TestServeGen, so measure there after a change.

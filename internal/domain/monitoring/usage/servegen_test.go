@@ -230,3 +230,44 @@ func TestServeGen_FalseAlarms(t *testing.T) {
 		t.Error("there are too many false alarms")
 	}
 }
+
+// TestServeGen_FirstThreeDays counts the keys with a case in the first three days of an installation. It starts on each
+// of eleven days, with all clients and with groups of ten, and with and without prices. The requests get their token
+// counts as in TestServeGen_FalseAlarms.
+func TestServeGen_FirstThreeDays(t *testing.T) {
+	t.Parallel()
+	clients := readServeGen(t)
+	services := []azureTrace{readAzureTrace(t, "code"), readAzureTrace(t, "conv")}
+	random := rand.New(rand.NewPCG(1, 1))
+	for _, size := range []int{len(clients), 10} {
+		for _, hasPrices := range []bool{true, false} {
+			keys, cases := 0, 0
+			for firstDay := range 11 {
+				for group := range slices.Chunk(random.Perm(len(clients)), size) {
+					var d Detector
+					reported := map[string]bool{}
+					for i := firstDay * perDay; i < (firstDay+3)*perDay; i++ {
+						for _, k := range group {
+							used := services[k%2].sum(random.Int64N(int64(len(services[k%2]))), clients[k][i])
+							bill := Bill{Tokens: used[1], Spend: used[2]}
+							if !hasPrices {
+								bill = Bill{Tokens: used[1], Unpriced: used[1]}
+							}
+							d.AddBill(timeOf(i+1), "", strconv.Itoa(k), "model", bill)
+						}
+						for _, f := range d.Check(timeOf(i + 2)) {
+							reported[f.Key] = true
+						}
+					}
+					keys += len(group)
+					cases += len(reported)
+				}
+			}
+			rate := 100 * float64(cases) / float64(keys)
+			t.Logf("Installations of %d keys, prices %t: %d of %d keys have a case, or %.1f in 100.", size, hasPrices, cases, keys, rate)
+			if rate > 2 {
+				t.Error("There are too many cases.")
+			}
+		}
+	}
+}

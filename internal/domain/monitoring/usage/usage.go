@@ -1,4 +1,5 @@
 // Package usage finds API keys and organizations whose requests, tokens or spend are far above their baseline.
+// Until an API key has a baseline, a fixed rule looks for a runaway bill.
 // The control plane and the replay of a usage file share this code, which reads no clock.
 package usage
 
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/signaltype"
 )
 
@@ -46,7 +48,7 @@ func (a Amounts) add(b Amounts) Amounts {
 	return a
 }
 
-// Finding says that a rule held at the end of an interval. Used and Usual are amounts per interval.
+// Finding says that a rule held at a time. Used and Usual are amounts per interval.
 type Finding struct {
 	At     time.Time `json:"at"`
 	By     string    `json:"by"` // "key" or "org"
@@ -70,9 +72,10 @@ func (c caller) kind() string {
 
 // Detector holds the baselines. Its zero value is empty, and its fields are exported only so that it can be stored.
 type Detector struct {
-	Callers map[caller]*history
-	Pending map[int64]map[caller]Amounts // usage that is not checked yet, by interval
-	Skipped int64                        // how often a caller's usage was ignored because of MaxCallers
+	Callers  map[caller]*history
+	Pending  map[int64]map[caller]Amounts // usage that is not checked yet, by interval
+	Runaways Runaways
+	Skipped  int64 // how often a caller's usage was ignored because of MaxCallers
 
 	today int64
 	peers map[string]peerLevels // of today's established callers, by kind
@@ -100,22 +103,24 @@ func (d *Detector) Add(at time.Time, org, key string, used Amounts) {
 	}
 }
 
-// Check applies the rules to the intervals that have ended by a time. Usage that is added late is checked by the
-// next call, unless the same caller has been checked for an interval that is at least an hour newer.
+// Check applies the rules to the intervals that have begun before a time, so a caller is found as soon as it crosses
+// a line. Usage that is added later is checked by the next call, unless the same caller has been checked for an interval that is at least an hour newer.
 func (d *Detector) Check(until time.Time) (found []Finding) {
 	for _, interval := range slices.Sorted(maps.Keys(d.Pending)) {
-		if current := until.Unix() / intervalSeconds; interval < current {
-			found = append(found, d.checkInterval(interval, current)...)
+		if interval*intervalSeconds < until.Unix() {
+			found = append(found, d.checkInterval(interval, until)...)
 			delete(d.Pending, interval)
 		}
 	}
+	found = append(found, d.checkRunaways(until)...)
 	slices.SortFunc(found, func(a, b Finding) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Org, b.Org), cmp.Compare(a.Key, b.Key))
 	})
 	return found
 }
 
-func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
+func (d *Detector) checkInterval(interval int64, until time.Time) (found []Finding) {
+	current := until.Unix() / intervalSeconds
 	d.startDay(interval / perDay)
 	d.makeRoom()
 	hasUnusualKey := map[string]bool{}
@@ -134,18 +139,44 @@ func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
 			if !established {
 				usual = usual.raise(d.estimateBaseline(who))
 			}
-			f, unusual := applyRules(now, usual, h.measureUnevenness())
+			f, unusual := applyRules(now, usual.raise(h.findAccepted()), h.measureUnevenness())
 			if !ready || !unusual || kind == "org" && hasUnusualKey[who.Org] {
 				continue
 			}
 			hasUnusualKey[who.Org] = true
 			if h.Last >= h.NextReport {
-				f.At, f.By, f.Org, f.Key = time.Unix((h.Last+1)*intervalSeconds, 0).UTC(), kind, who.Org, who.Key
-				found, h.NextReport = append(found, f), h.Last+perHour
+				f.At = timex.Earlier(time.Unix((h.Last+1)*intervalSeconds, 0), until).UTC()
+				found = append(found, d.report(who, f))
 			}
 		}
 	}
 	return found
+}
+
+// report completes a finding, and keeps its caller and that caller's organization from being reported for an hour.
+func (d *Detector) report(who caller, f Finding) Finding {
+	f.By = who.kind()
+	f.Org = who.Org
+	f.Key = who.Key
+	for _, h := range []*history{d.Callers[who], d.Callers[caller{Org: who.Org}]} {
+		if h != nil {
+			h.NextReport = h.Last + perHour
+		}
+	}
+	return f
+}
+
+// Accept makes a caller's present level its baseline, because an operator has found it harmless.
+func (d *Detector) Accept(org, key string) {
+	who := caller{org, key}
+	if h := d.Callers[who]; h != nil && len(h.Days) > 0 {
+		peak := h.Days[len(h.Days)-1].Levels.Peak
+		h.Accepted = levels{Peak: peak, Sustained: peak, Long: peak}
+		h.AcceptedDay = h.Last / perDay
+	}
+	if r := d.Runaways.Keys[who]; r != nil {
+		r.accept()
+	}
 }
 
 // findHistory returns a caller's history, or nil if there is no room for a new one.

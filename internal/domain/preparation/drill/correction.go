@@ -43,7 +43,7 @@ func Correction(kind, user string, now time.Time) correction.Correction {
 		c.Params.Filter = &correction.Filter{Direction: "output", Detector: "patterns", Patterns: []string{"a", "e", "i", "o", "u"}, Action: "cut"}
 	case Limit:
 		c.Kind, c.Fallback = correction.Rate, ""
-		c.Params = correction.Params{Metric: "requests", Limit: new(int64(1)), Window: correction.Duration(time.Hour)}
+		c.Params = correction.Params{Metric: "requests", Limit: new(int64(1)), Window: correction.Window(time.Hour)}
 	default:
 		c.Kind, c.Params.Level = correction.Stop, "L3"
 	}

@@ -93,9 +93,8 @@ func (s *callerSums) addGroup(row *clickhouse.Row) (last time.Time) {
 	}
 	s.open.NotServed += row.Int64()
 	group := readPriceGroup(row)
-	cost, _ := s.prices.Price(&group)
 	s.open.Requests += group.Requests
-	s.open.Spend += cost
+	s.open.Spend += s.prices.Charge(&group).Dollars
 	return last
 }
 

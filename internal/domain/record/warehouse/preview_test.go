@@ -226,7 +226,7 @@ func TestPreview_BothStoresAgreeOnRandomCorrections(t *testing.T) {
 var (
 	stopOfAll  = correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}}
 	limitOfAll = correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true},
-		Params: correction.Params{Metric: "requests", Limit: new(int64(20)), Window: correction.Duration(24 * time.Hour), Per: "global"}}
+		Params: correction.Params{Metric: "requests", Limit: new(int64(20)), Window: correction.Window(24 * time.Hour), Per: "global"}}
 )
 
 func TestPreview_CountsEachRecordOnceAroundACutoff(t *testing.T) {

@@ -47,10 +47,7 @@ func (s *search) sumUsage(ctx context.Context) (*order.Requests, error) {
 		group.Latency = row.Uint16()
 		priced := readPriceGroup(row)
 		group.Requests = priced.Requests
-		group.IsBillable = priced.Tariff != ""
-		group.Input = priced.Input
-		group.Output = priced.Output
-		group.Cost, group.IsPriced = s.rows.Price(&priced)
+		group.Charge = s.rows.Charge(&priced)
 		sums.Add(&group)
 		total += group.Requests
 	})

@@ -22,7 +22,7 @@ var upgradeStories = map[string]func(*Restriction){
 		r.Scope.Orgs, r.Scope.Users, r.TakenOut = []string{"acme"}, []string{"u-1"}, 1
 	},
 	"rate limit": func(r *Restriction) {
-		r.Kind, r.Params = correction.Rate, correction.Params{Metric: "requests", Limit: new(int64(10)), Window: correction.Duration(90 * time.Minute)}
+		r.Kind, r.Params = correction.Rate, correction.Params{Metric: "requests", Limit: new(int64(10)), Window: correction.Window(90 * time.Minute)}
 	},
 	"features": func(r *Restriction) {
 		r.Kind, r.Params = correction.Capability, correction.Params{Disable: []string{"image_input"}, Clamp: map[string]float64{"choices": 1}}

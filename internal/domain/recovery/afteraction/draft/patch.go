@@ -254,7 +254,7 @@ func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 		Params: correction.Params{
 			Metric: "requests",
 			Limit:  new(int64(30)),
-			Window: correction.Duration(time.Minute),
+			Window: correction.Window(time.Minute),
 			Per:    "key",
 		},
 	}

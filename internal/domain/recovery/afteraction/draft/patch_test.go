@@ -94,6 +94,8 @@ func fill(v reflect.Value) {
 		*x = new(int64(7))
 	case *correction.Duration:
 		*x = correction.Duration(time.Minute)
+	case *correction.Window:
+		*x = correction.Month
 	case *bool:
 		*x = true
 	case *float64:
