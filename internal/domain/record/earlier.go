@@ -14,6 +14,9 @@ const unknownEarlier = "requests that Andon 0.1 recorded, because they do not sh
 
 // judge returns the effect on a call. It is undecided if it depends on what the row lacks.
 func (w *worker) judge(p *profile, x *row) impact {
+	if w.p.excludes(p) {
+		return none
+	}
 	w.channel = w.p.channelOf(p)
 	var most impact
 	least := refused

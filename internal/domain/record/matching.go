@@ -136,6 +136,9 @@ func (r *Recorder) newJudge(c correction.Correction, context MatchingContext) (*
 
 // judgeFound returns the effect on a call, with what only its details say. subject is nil unless the call matches one.
 func (w *worker) judgeFound(p *profile, f found, subject *order.RequestSubject) impact {
+	if w.p.excludes(p) {
+		return none
+	}
 	w.channel = w.p.channelOf(p)
 	q := w.request(p, f.x)
 	if w.p.c.Scope.Sessions != nil {

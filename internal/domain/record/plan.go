@@ -379,3 +379,14 @@ func whatFor(p *plan) string {
 	}
 	return "the effect on requests that had too many tools or use cases to record"
 }
+
+// excludes reports whether a profile's organization or API key is outside the correction's scope. Most corrections name
+// one caller, so this spares the decision for nearly all calls.
+func (p *plan) excludes(calls *profile) bool {
+	const mostCompared = 16 // The policy's index is faster for more.
+	isOther := func(named []string, value string) bool {
+		return len(named) > 0 && len(named) <= mostCompared && value != "" && !slices.Contains(named, value)
+	}
+	isOutside := isOther(p.c.Scope.Orgs, calls.req.Org) || isOther(p.c.Scope.Keys, calls.req.Key)
+	return isOutside && p.c.Action() != correction.ActionAllowOnly // An allowlist acts on those whom it does not name.
+}

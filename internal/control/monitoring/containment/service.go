@@ -35,6 +35,15 @@ const (
 	forgetAfter  = time.Minute     // for what is no longer counted, because results name users
 	maxRunning   = 2               // counts at once
 
+	// A count reads a gateway's whole history. Those that no reader waits for share this part of a core.
+	backgroundShare = 0.03
+	maxRecountAfter = 5 * time.Minute
+
+	// A new correction makes every count out of date at once. So that the operator's next command is not slowed, a
+	// count that takes longer than slowCount is followed by a rest of restFactor times as long.
+	slowCount  = 50 * time.Millisecond
+	restFactor = 4
+
 	maxWatchedIncidents = 50
 	maxWatchedCases     = 5
 	maxExaminedCases    = 50 // to find the most severe ones that have a subject
@@ -52,6 +61,7 @@ type Service struct {
 	mu        sync.Mutex
 	targets   map[string]*target // by the ID of a case or an incident
 	running   int
+	restUntil time.Time // Until then, only counts that a reader waits for begin.
 	isStarted bool
 	finished  chan struct{} // It is closed and replaced whenever a count ends.
 }
@@ -60,8 +70,9 @@ type Service struct {
 type target struct {
 	basis     string // of report; see describeBasis
 	report    *casework.Containment
-	listedAt  time.Time // when its subjects were listed
-	countedAt time.Time // zero: report comes from the subjects alone
+	listedAt  time.Time     // when its subjects were listed
+	countedAt time.Time     // zero: report comes from the subjects alone
+	took      time.Duration // by the last count
 	usedAt    time.Time
 	prompts   map[string]*order.MatchedPrompt // see part.identifyPrompt
 
@@ -71,6 +82,13 @@ type target struct {
 }
 
 func (t *target) isDue() bool { return !t.isRunning && time.Since(t.countedAt) >= recountAfter }
+
+// chooseBackgroundPause returns how often a target is counted without a reader, if its count takes a time and
+// there are so many targets.
+func chooseBackgroundPause(took time.Duration, targets int) time.Duration {
+	affordable := time.Duration(float64(took) * float64(targets) / backgroundShare)
+	return min(max(affordable, recountAfter), maxRecountAfter)
+}
 
 // New returns the service.
 func New(c *core.Core, registry *registry.Service, related *related.Service, subjects subjects.Reader, explain ExplainFunc) *Service {
@@ -258,7 +276,8 @@ func (c *Service) takeDue(watched []string) (due []string) {
 	}
 	maps.DeleteFunc(c.targets, func(_ string, t *target) bool { return !t.isRunning && time.Since(t.usedAt) > forgetAfter })
 	for id, t := range c.targets {
-		if t.isDue() && (t.isWanted || slices.Contains(watched, id)) {
+		isStale := slices.Contains(watched, id) && time.Since(t.countedAt) >= chooseBackgroundPause(t.took, len(watched))
+		if t.isDue() && (t.isWanted || isStale && !time.Now().Before(c.restUntil)) {
 			due = append(due, id)
 		}
 	}
@@ -285,6 +304,7 @@ func (c *Service) takeDue(watched []string) (due []string) {
 
 // count counts one target, and stores the result unless the target has changed meanwhile.
 func (c *Service) count(ctx context.Context, id string) {
+	began := time.Now()
 	job, err := c.prepareCount(ctx, id)
 	var report *casework.Containment
 	if err == nil {
@@ -304,6 +324,10 @@ func (c *Service) count(ctx context.Context, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.targets[id]
+	t.took = time.Since(began)
+	if t.took > slowCount && err == nil {
+		c.restUntil = time.Now().Add(restFactor * t.took)
+	}
 	switch {
 	case report == nil:
 	case job.basis == current:
