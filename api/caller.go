@@ -101,7 +101,8 @@ type Key struct {
 	RotatedAt      time.Time `json:"rotated_at,omitzero"`       // when its secrets last changed
 	OldSecretUntil time.Time `json:"old_secret_until,omitzero"` // after a rotation with an overlap: when the previous secret stops working
 
-	Effect *Effect `json:"effect,omitempty"` // on which gateways the last change is enforced; not in lists
+	Effect   *Effect   `json:"effect,omitempty"`   // on which gateways the last change is enforced; not in lists
+	Warnings []Warning `json:"warnings,omitempty"` // only in the response that creates the key
 }
 
 // KeyRotation gives an API key a new secret.

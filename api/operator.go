@@ -40,6 +40,7 @@ type NamedOperator struct {
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 	RemovedAt time.Time `json:"removed_at,omitzero"`
+	Warnings  []Warning `json:"warnings,omitempty"` // only in the response that deletes the operator
 }
 
 type OperatorList struct {

@@ -67,7 +67,7 @@ type Restoration struct {
 	Announce []string          `json:"announce,omitempty"` // what its notices say has changed
 
 	Seed string   `json:"seed,omitempty"` // only in a preview: send it with the request to select the same callers
-	Orgs []string `json:"orgs,omitempty"` // only in a preview: the most affected organizations, in ascending order of recent requests
+	Orgs []string `json:"orgs,omitempty"` // only in a preview: the affected organizations that can each get a stage, in the suggested order
 
 	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
 

@@ -79,6 +79,8 @@ type JoinToken struct {
 
 type JoinTokenList struct {
 	Tokens []JoinToken `json:"tokens"`
+
+	Unavailable string `json:"unavailable,omitempty"` // why no token can be created
 }
 
 // Credential is a gateway's credential.

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
@@ -59,26 +58,5 @@ func TestCorrectionPage_NamesTheStopOfADependentSystem(t *testing.T) {
 		v := in.visitor(in.a.control.LocalLink("lead-1", false))
 		v.opens("/corrections/" + main.ID).reads("Also: Model sim-large stopped for organization globex")
 		v.opens("/corrections/" + main.ID + "/ratify").reads("Andon stopped them separately")
-	})
-}
-
-func TestSettings_ResentFormCreatesNoSecondKey(t *testing.T) {
-	t.Parallel()
-	bubble.Run(t, func(t *testing.T) {
-		in := install(t)
-		v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/settings/keys")
-		form, fields := v.page, []string{"org", "acme", "app", "billing", "attributes", "region=eu"}
-		secret := v.presses("Create API key", fields...).reads("API key k-2 was created").shownSecret()
-		v.page = form
-		v.presses("Create API key", fields...).reads("No second key was created", "k-2").misses(secret)
-		v.page = form
-		v.presses("Create API key", "org", "globex").reads("API key k-3 was created")
-		v.opens("/settings/keys").presses("Create API key", fields...).reads("API key k-4 was created")
-
-		const setup = "org=initech&expires=never&known_keys=0"
-		for _, want := range []string{"API key k-5 was created", "No second key was created"} {
-			v.send(http.MethodPost, "/setup", "application/x-www-form-urlencoded", strings.NewReader(setup))
-			v.reads(want)
-		}
 	})
 }

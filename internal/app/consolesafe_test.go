@@ -120,10 +120,11 @@ func TestTheConsoleObeysNobodyElse(t *testing.T) {
 				in.do("DELETE", in.a.ControlURL()+"/api/v1/sessions/"+s.ID, in.a.OperatorToken, "")
 			}
 		}
-		for method, want := range map[string]string{"GET": "/login?next=%2Fstop%3Fmodel%3Dsim-large", "POST": "/login?next=%2F"} {
-			if status, at, _ := me.send(method, "/stop?model=sim-large", map[string]neturl.Values{"POST": form}[method]); status != http.StatusSeeOther || at != want {
-				t.Errorf("%s with an ended session: %d %s", method, status, at)
-			}
+		if status, at, _ := me.send("GET", "/stop?model=sim-large", nil); status != http.StatusSeeOther || at != "/login?next=%2Fstop%3Fmodel%3Dsim-large" {
+			t.Errorf("GET with an ended session: %d %s", status, at)
+		}
+		if status, _, _ := me.send("POST", "/stop?model=sim-large", form); status != http.StatusUnauthorized {
+			t.Errorf("POST with an ended session: %d", status)
 		}
 		serves("after an ended session")
 

@@ -68,7 +68,7 @@ func TestConsoleTriage_MuteCloseAndReopen(t *testing.T) {
 		in.makeOldEnoughToMute("misuse", "watch")
 		v.opens("/triage/t-2").follows("Mute similar cases").presses("Mute alerts", "reason", "Known spam").reads("Known spam").presses("Unmute").reads("Nothing is muted")
 		v.opens("/triage/t-1").presses("Save assessment", "text", "Harmless").reads("Triaged")
-		v.presses("Close case").reads("Closed: false positive").presses("Reopen case", "reason", "It came back").reads("Open an incident")
+		v.presses("Close case").misses("Closed:").presses("Close case", "reason", "false_positive").reads("Closed: false positive").presses("Reopen case", "reason", "It came back").reads("Open an incident")
 	})
 }
 

@@ -30,7 +30,7 @@ func TestCorrectionPage_Extend(t *testing.T) {
 		v.reads("andon corrections extend c-1 --remind-in 30m --for ")
 		again := *v
 		v.presses("Extend until").reads("Extended by", "no fix yet")
-		again.presses("Extend until").reads("differ from your preview")
+		again.presses("Extend until").reads("Extended by") // It is not extended a second time.
 		if c := in.readFirstCorrection(); !c.ExpiresAt.Equal(want) || c.ReviewBy.Sub(c.History[1].At).Round(time.Minute) != 30*time.Minute {
 			t.Errorf("expiry %s, want %s; reminder %s", c.ExpiresAt, want, c.ReviewBy)
 		}

@@ -3,6 +3,8 @@ package app
 import (
 	"encoding/json/v2"
 	"fmt"
+	"io"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/golden"
+	"andon/internal/lib/logstream"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -214,7 +217,10 @@ func TestReference_Metrics(t *testing.T) {
 		cfg := local(t)
 		cfg.Gateway.AccessLog = filepath.Join(t.TempDir(), "access.log") // registers the telemetry metrics
 		cfg.Control.Requests.Store = "http://127.0.0.1:8123/andon"       // registers those of ClickHouse, although the bubble has none
-		a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
+		cfg.Gateway.Record.Transcripts.Key = "dGhlIHRyYW5zY3JpcHQga2V5IG9mIHRoaXMgdGVzdCE="
+		stream := logstream.New(io.Discard) // A real process counts the lines that its log drops.
+		defer stream.Close(bounded(t))
+		a, err := newApp(t, cfg, Control|Gateway|Sim, stream.NewLogger(slog.NewTextHandler(stream, nil)))
 		if err == nil {
 			err = a.Start(bounded(t))
 		}

@@ -35,6 +35,7 @@ func TestTheTriageQueueInTheBrowser(t *testing.T) {
 	b.clicks("Unmute")
 	b.reads("Nothing is muted")
 	b.open("/triage/t-1?do=close")
+	b.selects("#close-reason", "false_positive")
 	b.clicks("Close case")
 	b.reads("Closed: false positive")
 	b.reads("0 of 1")

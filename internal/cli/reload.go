@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -80,6 +81,8 @@ a provider's API key without a reload, use the upstream's key_file setting.`,
 			if len(variables) > 0 {
 				c.Printf("Values from --env last only until Andon restarts, so also set %s where Andon starts.\n", words.And(variables))
 				c.Printf("For a provider's API key, you can use the upstream's key_file instead, which needs no reload.\n")
+			} else if !slices.ContainsFunc(all, func(d done) bool { return len(d.Changed)+len(d.Restart) > 0 }) {
+				c.Printf("A running process keeps its environment variables. To pass it a new value, add --env NAME.\n")
 			}
 			return nil
 		},

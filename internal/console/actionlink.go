@@ -119,7 +119,7 @@ func linkToAction(a *api.Action) string {
 		return addQuery("/actuators/"+url.PathEscape(a.ID)+"/disable", named)
 	case len(ids) != 1:
 		return ""
-	case a.Is(words.RotateKey):
+	case a.Is(words.RotateKey), a.Is(words.RevokeKey) && a.Has("old-secret"):
 		return addQuery("/settings/keys/"+url.PathEscape(ids[0])+"/rotate", named)
 	case a.Is(words.ShowAgent):
 		return linkToAgent(ids[0], named.Get("org"))

@@ -29,7 +29,7 @@ func TestBreakdown_KeepsTheFilterAndNamesGaps(t *testing.T) {
 		return string(markup)
 	}
 	page := render("m")
-	says(t, page, "/requests?model=m&amp;org=a%26b&amp;since=6h", "6 refused", "10%", `<a href="/customers?by=org&amp;model=sim-large&amp;since=6h">2 other customers</a>`, "Missing all requests of gw-2")
+	says(t, page, "/requests?model=m&amp;org=a%26b&amp;since=6h", "6 refused", "10%", `<a href="/customers?by=org&amp;model=m&amp;since=6h">2 other customers</a>`, "Missing all requests of gw-2")
 	saysNone(t, page, "By model")
 	page = render("unreadable")
 	says(t, page, "The breakdown is unavailable.")

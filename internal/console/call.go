@@ -15,9 +15,14 @@ func fetch[Out any](v *visit, request ops.Request[Out]) (Out, error) {
 	return ops.Do(v.r.Context(), v.client(), request)
 }
 
-// send sends a command or a question to the API as the reader.
+// send sends a command or a question to the API as the reader. After a command, the form is not handled again.
 func send[Out any](v *visit, request ops.Request[Out]) (Out, error) {
-	return fetch(v, request)
+	out, err := fetch(v, request)
+	_, waits := errors.AsType[*client.Waiting](err)
+	if (err == nil || waits) && !request.Message.Spec.ReadOnly {
+		v.hasChanged = true
+	}
+	return out, err
 }
 
 // fetchPointer is fetch for an optional part of a page. The result is nil after an error.

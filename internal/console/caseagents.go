@@ -35,10 +35,10 @@ func (d *caseData) readHeldCalls(v *visit) {
 	d.Held = v.newHeldRows(held[:min(len(held), heldOnApprovals)], incidentForm{})
 }
 
-// ClosingResult returns the result that the form for closing the case preselects.
+// ClosingResult returns the result that the form for closing the case preselects, if Andon recommends one.
 func (d *caseData) ClosingResult() string {
 	if d.Step != nil && d.Step.Action.Is(words.CloseCase) && d.Step.Action.Has("result") {
 		return d.Step.Action.Get("result")
 	}
-	return "false_positive"
+	return ""
 }

@@ -32,8 +32,8 @@ func TestChart_MergesOverlappingMarkers(t *testing.T) {
 	if len(c.Groups) != 2 || c.Groups[0].Count != 1 || c.Groups[1].Count != 30 {
 		t.Fatalf("%+v", c.Groups)
 	}
-	for id, want := range map[string]string{"early": "1", "late": "2", "outside": ""} {
-		if got := c.MarkerNumber(id); got != want {
+	for id, want := range map[string]string{"early": "A", "late": "B", "outside": ""} {
+		if got := c.MarkerLetter(id); got != want {
 			t.Errorf("%s has the number %q, want %q", id, got, want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestChart_MergesOverlappingMarkers(t *testing.T) {
 			t.Errorf("marker %d has the number %d", i+1, marker.Number)
 		}
 	}
-	says(t, c.Description(), "Marker 1 at", "Marker 2–31 at", "Deployed, and 29 more.")
+	says(t, c.Description(), "Marker A at", "Marker B–AE at", "Deployed, and 29 more.")
 }
 
 func TestChart_StartsWhereTheDataDoes(t *testing.T) {

@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -29,16 +28,27 @@ type markerGroup struct {
 	Count int
 }
 
-// Label returns the numbers of the group's markers, such as "1" or "2–4".
+// Letter returns what the chart calls the marker. A number would look like the ID of a correction.
+func (m chartMarker) Letter() string { return formatLetters(m.Number) }
+
+// formatLetters counts like the columns of a spreadsheet: A to Z, then AA.
+func formatLetters(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return formatLetters((n-1)/26) + string(rune('A'+(n-1)%26))
+}
+
+// Label returns the letters of the group's markers, such as "A" or "B–D".
 func (g markerGroup) Label() string {
 	if g.Count == 1 {
-		return strconv.Itoa(g.Number)
+		return g.Letter()
 	}
-	return strconv.Itoa(g.Number) + "–" + strconv.Itoa(g.Number+g.Count-1)
+	return g.Letter() + "–" + formatLetters(g.Number+g.Count-1)
 }
 
 // Width returns the width of the label's outline in pixels.
-func (g markerGroup) Width() int { return 11 + 6*utf8.RuneCountInString(g.Label()) }
+func (g markerGroup) Width() int { return 10 + 7*utf8.RuneCountInString(g.Label()) }
 
 func (g markerGroup) overlaps(x float64) bool {
 	if len(g.Label()) > 1 {
@@ -79,8 +89,8 @@ func (c *timeChart) NewestMarkers() []chartMarker {
 	return c.Markers[max(0, len(c.Markers)-maxNamedMarkers):]
 }
 
-// MarkerNumber returns the number of a correction's marker, or "" if it has none or c is nil.
-func (c *timeChart) MarkerNumber(id string) string {
+// MarkerLetter returns the letter of a correction's marker, or "" if it has none or c is nil.
+func (c *timeChart) MarkerLetter(id string) string {
 	if c == nil {
 		return ""
 	}
@@ -88,5 +98,5 @@ func (c *timeChart) MarkerNumber(id string) string {
 	if i < 0 {
 		return ""
 	}
-	return strconv.Itoa(c.Markers[i].Number)
+	return c.Markers[i].Letter()
 }

@@ -66,7 +66,7 @@ type site struct {
 	Config
 	pages map[string]func() (*template.Template, error) // by the name of the page's file
 
-	creatingKey sync.Mutex // see createKeyOnce
+	sent sentForms
 }
 
 // New returns the console. It handles every path that is not the API's.
@@ -84,9 +84,11 @@ func New(c Config) (http.Handler, error) {
 	for _, route := range routes() {
 		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := &visit{site: s, w: w, r: r, began: s.Now()}
-			if err := route.serve(v); err != nil {
-				v.fail(err)
+			if r.Method == http.MethodPost {
+				v.handle(func(v *visit) error { return v.serveFormOnce(route.serve) })
+				return
 			}
+			v.handle(route.serve)
 		})
 	}
 	return gzhttp.GzipHandler(secured(mux)), nil

@@ -103,6 +103,9 @@ func (s *correctionSummary) Schedule() string {
 	if s.StartIn > 0 {
 		text = "The correction starts at " + clock(start, s.now) + " UTC"
 	}
+	if s.For == 0 && s.Params.Window == correction.Month {
+		return text + ", and counts from zero again each month."
+	}
 	if s.For == 0 {
 		return text + ". Andon reminds you about it after 24 hours."
 	}

@@ -142,6 +142,10 @@ func (v *visit) showCustomerUsage() error {
 			d.Query.Set(name, value)
 		}
 	}
+	if d.Query.Has("month") { // The form also sends the period that the page had before.
+		d.Query.Del("since")
+		d.Query.Del("until")
+	}
 	query := maps.Clone(d.Query)
 	for _, name := range []string{"since", "until"} {
 		if ago, err := correction.ParseDuration(query.Get(name)); err == nil && ago > 0 {

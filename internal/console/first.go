@@ -31,7 +31,6 @@ type firstData struct {
 	Steps      []api.SetupStep
 	Production []api.SetupStep // the steps that a trial does not need
 	Served     bool            // a gateway has received a request
-	Keys       int             // how many API keys exist; counted only until a request is served
 	Ask        *whomToAsk
 }
 
@@ -80,12 +79,7 @@ func (v *visit) readSetup() (*firstData, error) {
 		Production: slicesx.Filter(setup.Steps, func(step api.SetupStep) bool { return step.Production }),
 		Served:     setup.FindStep(checklist.Request).Done,
 	}
-	if !d.Served { // Later, there can be thousands of keys.
-		keys, err := fetch(v, ops.Call(ops.ListKeys))
-		if err != nil {
-			return nil, err
-		}
-		d.Keys = len(keys.Keys)
+	if !d.Served {
 		d.Ask = v.askUnlessAllowed(ops.CreateKey.Spec)
 	}
 	if v.Gateway != nil {

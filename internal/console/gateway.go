@@ -42,6 +42,8 @@ func sortGateways(all []api.Point) []api.Point {
 
 // gatewaysData is all gateways, with how long each took to enforce the last order about a correction.
 type gatewaysData struct {
+	CannotJoin string // why no gateway can be added with a token
+
 	api.PointList
 	Rows     []api.Point
 	Next     string             // the first gateway of the next page
@@ -101,6 +103,8 @@ func (v *visit) gateways() error {
 			}
 		}
 	}
+	tokens, _ := fetch(v, ops.Call(ops.ListJoinTokens)) // Without it, the page offers the command.
+	d.CannotJoin = tokens.Unavailable
 	return v.show("gateways", "gateways", "Gateways", d)
 }
 

@@ -110,7 +110,7 @@ func (p *page) IsInFold() bool { return slices.Contains(p.unused, p.Nav) }
 
 func (p *page) listNavLinks(folded bool) (links []navLink) {
 	for _, e := range navigation {
-		if slices.Contains(p.unused, e.Name) == folded {
+		if slices.Contains(p.unused, e.Name) == folded && mayOpen(p.Me, e.Path) {
 			links = append(links, navLink{e, e.Name == p.Nav, p.CountFor(e.Name)})
 		}
 	}
@@ -123,7 +123,7 @@ func (p *page) Tabs(current string) []tab {
 	for i := range tabs {
 		tabs[i].Current = tabs[i].Label == current
 	}
-	return slices.DeleteFunc(tabs, p.isUnusedTab)
+	return slices.DeleteFunc(tabs, func(t tab) bool { return p.isUnusedTab(t) || !mayOpen(p.Me, t.Path) })
 }
 
 // navCount is the number beside an entry of the navigation.

@@ -30,6 +30,8 @@ const (
 )
 
 type overviewData struct {
+	LateIncidents map[string]bool // by ID
+
 	Incidents     []api.OpenIncident // the most severe of those that are not resolved
 	MoreIncidents int
 	Card          *trafficCard
@@ -87,13 +89,15 @@ func (v *visit) overview() error {
 // Everyone sees what is late or broken.
 func (d *overviewData) splitWaiting(o *api.Overview) {
 	var attention, others, chores []api.WaitingItem
+	d.LateIncidents = map[string]bool{}
 	counts, truncated := map[string]int{}, map[string]bool{}
 	for _, t := range o.Waiting {
 		counts[t.Kind]++
 		truncated[t.Kind] = counts[t.Kind] >= listed && o.MoreYours+o.MoreOthers > 0
 		hasBanner := t.Kind == problems.Incident.Name && slices.ContainsFunc(d.Incidents, func(i api.OpenIncident) bool { return i.ID == t.ID })
 		switch {
-		case hasBanner && !t.Late:
+		case hasBanner: // The banner says what is next.
+			d.LateIncidents[t.ID] = t.Late
 		case t.Chore:
 			chores = append(chores, t)
 		case t.Yours || t.Late || t.For == "":

@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -51,7 +52,9 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	q := url.Values{"correction": {c.ID}, "outcome": {"refused"}, "order": {"oldest"}, "limit": {"1"}, "since": {since.Format(time.RFC3339Nano)}}
 	q.Set("brief", "true")
 	list, err := fetch(v, ops.Call(ops.ListRequests).WithQuery(q))
-	fallback := err == nil && len(list.Requests) == 0
+	// A failover refuses nothing by itself, so another correction's refusal does not show that it works.
+	isOthers := err == nil && len(list.Requests) > 0 && c.IsFailover() && slices.Index(list.Requests[0].Corrections, c.ID) > 0
+	fallback := err == nil && (len(list.Requests) == 0 || isOthers)
 	if fallback {
 		q.Set("outcome", "fallback")
 		list, err = fetch(v, ops.Call(ops.ListRequests).WithQuery(q))

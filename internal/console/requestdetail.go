@@ -107,7 +107,7 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 		if slices.ContainsFunc(list.Missing, func(gap api.MissingRecord) bool { return gap.Kind == api.GapStoreDown }) {
 			return problem("not_answered", "No gateway remembers request "+api.Short(id)+", and ClickHouse could not be searched. Try again later.")
 		}
-		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests.")
+		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests, and none that came with an unknown API key.")
 	}
 	r := list.Requests[at]
 	d.Open = &requestDetail{RecordedRequest: r, Why: why(&r, list.Corrections), named: list.Corrections}

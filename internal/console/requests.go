@@ -191,6 +191,9 @@ func (v *visit) requests() error {
 	} else if err != nil {
 		return err
 	}
+	if isID(kinds.Request, d.Who) && d.Open == nil && len(d.Rows) == 0 && d.Wrong == "" { // The other filters may hide it.
+		return v.goTo(kinds.Request.Link(d.Who))
+	}
 	return v.around(status, "requests", "requests", "Requests", o, d)
 }
 

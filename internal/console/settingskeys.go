@@ -22,6 +22,7 @@ func apiKeyRoutes() []route {
 		{"POST /settings/keys", (*visit).createAPIKey},
 		{"GET /settings/keys/{id}/rotate", withoutResult((*visit).showKeyRotation)},
 		{"POST /settings/keys/{id}/rotate", (*visit).rotateAPIKey},
+		{"POST /settings/keys/{id}/old-secret", (*visit).revokeOldSecret},
 		{"GET /settings/keys/{id}/revoke", (*visit).showKeyRevocation},
 		{"POST /settings/keys/{id}/revoke", (*visit).revokeAPIKey},
 	}
@@ -37,7 +38,6 @@ type apiKeysData struct {
 	Usage       settingsUsage
 	Corrections callerCorrections
 	Ask         *whomToAsk
-	Known       int               // how many keys exist; see createKeyOnce
 	Revoking    bool              // the page only asks whether to revoke one key
 	Revoked     string            // the revoked key that the page is about
 	AddedTo     *api.IncidentRow  // the incident that its revocation was just added to
@@ -74,7 +74,6 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 	}
 	d := &apiKeysData{
 		settingsResult: result,
-		Known:          len(list.Keys),
 		Revoking:       revoking,
 		Usage:          v.readSettingsUsage("key", 24*time.Hour),
 		Ask:            v.askUnlessAllowed(ops.CreateKey.Spec),
@@ -116,38 +115,11 @@ func (v *visit) createAPIKey() (err error) {
 			return v.rejectSettingsForm("create", problem("invalid_field", "Choose when the API key expires."), show)
 		}
 	}
-	key, err := v.createKeyOnce(wanted)
+	key, err := send(v, ops.Send(ops.CreateKey, wanted))
 	if err != nil {
 		return v.rejectSettingsForm("create", err, show)
 	}
 	return show(v.reportKeyChange(&key, "created"))
-}
-
-// createKeyOnce creates an API key, unless one with the same values was created after the form was shown.
-// A browser sends a form again on a reload or a double click.
-func (v *visit) createKeyOnce(wanted api.NewKey) (api.Key, error) {
-	v.creatingKey.Lock()
-	defer v.creatingKey.Unlock()
-	list, err := fetch(v, ops.Call(ops.ListKeys))
-	if err != nil {
-		return api.Key{}, err
-	}
-	if known, err := strconv.Atoi(v.trimmedField("known_keys")); err == nil && known >= 0 && known < len(list.Keys) {
-		for _, key := range list.Keys[known:] {
-			if key.RevokedAt.IsZero() && hasSameValues(key, wanted) {
-				return api.Key{}, problem("invalid_field", "No second key was created, because API key "+key.ID+
-					" was already created with these values. If you did not copy its secret, revoke it and create another key.")
-			}
-		}
-	}
-	return send(v, ops.Send(ops.CreateKey, wanted))
-}
-
-func hasSameValues(key api.Key, wanted api.NewKey) bool {
-	asSet := func(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
-	return key.Org == wanted.Org && key.User == wanted.User && key.Tier == wanted.Tier && key.Surface == wanted.Surface &&
-		key.ExpiresAt.IsZero() == (wanted.For == 0) &&
-		slices.Equal(asSet(key.Attributes), asSet(wanted.Attributes)) && slices.Equal(asSet(key.UseCases), asSet(wanted.UseCases))
 }
 
 func (v *visit) revokeAPIKey() error {
@@ -199,10 +171,10 @@ func (v *visit) reportKeyChange(key *api.Key, change string) settingsResult {
 		}
 		key.Effect = latest.Effect
 	}
-	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret}
+	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret, Warnings: key.Warnings}
 	if e := key.Effect; e != nil && e.Enforcing < e.Desired {
 		reached := strconv.Itoa(e.Enforcing) + " of " + words.Plural(int64(e.Desired), "gateway")
-		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + reached + "."}}
+		result.addWarnings("So far, this change has reached only " + reached + ".")
 	}
 	return result
 }

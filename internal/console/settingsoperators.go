@@ -114,5 +114,5 @@ func (v *visit) deleteOperator() error {
 	if err != nil {
 		return v.rejectSettingsForm("delete", err, v.showOperators)
 	}
-	return v.showOperators(settingsResult{Done: "Operator " + op.Name + " was deleted."})
+	return v.showOperators(settingsResult{Done: "Operator " + op.Name + " was deleted.", Warnings: op.Warnings})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"sync"
@@ -25,7 +24,8 @@ type visit struct {
 	w http.ResponseWriter
 	r *http.Request
 
-	began time.Time
+	began      time.Time
+	hasChanged bool // a command has succeeded, so the form must not be handled again
 
 	tabIncident *api.Incident // see showIncidentTab
 	tab         string
@@ -35,7 +35,14 @@ type visit struct {
 // is exactly an hour for each of them.
 func (v *visit) Now() time.Time { return v.began }
 
-// againHeader marks the request by which an open page reads itself again.
+// handle calls a handler, and shows its error.
+func (v *visit) handle(serve func(*visit) error) {
+	if err := serve(v); err != nil {
+		v.fail(err)
+	}
+}
+
+// againHeader marks the request by which an open page reads itself again. It holds the token of the page's forms.
 const againHeader = "Andon-Again"
 
 // again reports whether the page is open already, and no person has just asked for it.
@@ -182,6 +189,7 @@ func (v *visit) write(status int, name string, p *page) error {
 	if err != nil {
 		return err
 	}
+	text = v.addFormTokens(removeForbiddenLinks(text, p.Me))
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
 	if _, err := v.w.Write(text); err != nil {
@@ -211,11 +219,9 @@ func (v *visit) fail(err error) {
 		p = problem("internal", "The console could not show this page. The control plane's log has the cause.")
 	}
 	if p.Status == http.StatusUnauthorized {
-		next := "/"
-		if v.r.Method == http.MethodGet {
-			next = v.r.URL.RequestURI()
+		if err := v.handleEndedSession(); err != nil {
+			v.Log.Error("the page about an ended session failed", "error", err)
 		}
-		_ = v.goTo("/login?next=" + url.QueryEscape(next))
 		return
 	}
 	if p.Code == "passkey_required" {

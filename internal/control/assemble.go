@@ -209,6 +209,7 @@ func (c *Control) connectFleet() error {
 		CountDisplaced:      c.related.CountDisplaced,
 		CountServed:         c.usage.CountServed,
 		FindHolds:           c.holds.ListOfRequest,
+		FindRequestID:       c.traffic.FindRequestID,
 		FindStored:          c.traffic.FindStored,
 	})
 }

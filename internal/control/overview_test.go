@@ -203,6 +203,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/models": `{"models":[{"name":"acme/a","failover":{"model":"acme/a","fallback":"b","cause":"failing"}},
 			{"name":"big","outage":{"model":"big","state":"failing","says":"big is failing","step":{"action":{"verb":"correction.stop","args":["big"]}}}}],
 			"recent":{"unlisted":[{"name":"new","requests":2}]}}`,
+		"/limits":             `{"limits":[]}`,
 		"/monitors":           `{"monitors":[{"name":"guard","error":"refused","gateways":[{"gateway":"gw-1","name":"guard","error":"refused"}]}]}`,
 		"/traffic/sources":    `{"sources":[{"name":"own","failing_since":"2026-11-20T11:00:00Z"}]}`,
 		"/actuators":          `{"actuators":[{"name":"a","overdue":true},{"name":"b","desired":"disabled","suspended":true},{"name":"c","desired":"enabled","suspended":true}]}`,

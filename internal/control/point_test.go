@@ -262,7 +262,7 @@ func TestEmergencyIsAdoptedOnce(t *testing.T) {
 			t.Fatal(s)
 		}
 		st := g.state()
-		if len(st.Adopted) != 2 || st.Adopted[0] != e.ID || st.Adopted[1] != e.ContentID() || len(st.Corrections) != 1 || st.Corrections[0].ID != e.ID+"-1" || st.Corrections[0].ReviewBy.IsZero() {
+		if len(st.Adopted) != 2 || st.Adopted[0] != e.ID || st.Adopted[1] != e.ContentID() || len(st.Corrections) != 1 || st.Corrections[0].ID != e.ID+"-1" {
 			t.Fatalf("%+v", st)
 		}
 		// Several gateways have the order and send it, before and after a restart.
@@ -270,7 +270,7 @@ func TestEmergencyIsAdoptedOnce(t *testing.T) {
 		w.restart()
 		publish(signed)
 		v := w.get(e.ID + "-1")
-		if v.History[0].Action != "adopted" || !strings.Contains(v.History[0].Reason, "ops@acme") {
+		if v.History[0].Action != "adopted" || !strings.Contains(v.History[0].Reason, "ops@acme") || v.ReviewBy.IsZero() {
 			t.Fatalf("%s", jsonText(v))
 		}
 		// It can be lifted like any other correction and is not adopted again.

@@ -29,6 +29,9 @@ func TestLimitStage_ChoosesTheBuckets(t *testing.T) {
 		"no address":     {`"metric":"requests","per":"ip"`, correction.Request{Key: "k-1"}, []bucket{{key: limit.Caller("c-1", "k-1", "")}}},
 	} {
 		x := r.chat("", correctAll("rate", tc.params+`,"limit":5,"window":"1h"`, ""))
+		for i := range tc.want {
+			tc.want[i].spec = limit.Spec{Limit: 5, Window: time.Hour}
+		}
 		r.check(name, x.listBuckets(x.verdict.Limits[0], &tc.request), tc.want)
 	}
 }

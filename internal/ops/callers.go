@@ -149,6 +149,7 @@ var RevokeKey = declare[None, api.Key](Spec{
 		keyID,
 		optionalReason,
 		query("incident", "The incident that the revocation contains. The key may be revoked already"),
+		flag("old_secret", "end only the secret that a rotation with an overlap has left working"),
 	},
 	AcceptsWait: true,
 })

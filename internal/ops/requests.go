@@ -44,7 +44,7 @@ var ExplainRequest = declare[None, api.Request](Spec{
 	ID:         "explainRequest",
 	Summary:    "Explain why a request was refused, interrupted or changed",
 	Permission: mayExplainRequests,
-	Params:     []Param{inPath("id", "request ID, from the andon-request-id response header")},
+	Params:     []Param{inPath("id", "request ID, from the andon-request-id response header, or the provider's ID of the response")},
 	Returns:    "How the gateways handled the request",
 })
 

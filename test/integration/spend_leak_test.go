@@ -66,6 +66,13 @@ func TestLeak_AlertsAndRecommendsWhatStopsTheThief(t *testing.T) {
 				if status, _ := s.send(s.acme, theft); status == http.StatusOK {
 					s.t.Error("The thief is still served.")
 				}
+				if c.want == "andon block" {
+					expectTexts(s.t, s.run("keys list"), "old secret: in 23h")
+					next = s.readStep("t-1")
+					expectTexts(s.t, next.Action.Command(), "andon keys revoke k-1 --old-secret")
+					runCommand(s.t, s.Installation, next.Action.ListWords()...)
+				}
+				s.expectStatus(s.acme, application, http.StatusUnauthorized) // The thief cannot imitate the application.
 				s.expectStatus(secret, application, http.StatusOK)
 				runCommand(s.t, s.Installation, s.readStep("t-1").Action.ListWords()...)
 				if status := runForJSON[api.TriageCase](s, "cases show t-1").Status; status != "closed" {

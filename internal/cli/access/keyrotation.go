@@ -69,6 +69,7 @@ func (c *command) rotateKey(ctx context.Context, id string, o rotateOptions) err
 		c.Missing(pending, hope, limit)
 	case !key.OldSecretUntil.IsZero():
 		c.Printf("The old secret works until %s (%s).\n", key.OldSecretUntil.UTC().Format(time.RFC3339), words.Until(key.OldSecretUntil, c.Now()))
+		c.PrintHint("To end it when the application has switched: %s", words.RevokeKey.On(key.ID).Switch("old-secret"))
 	case err == nil:
 		c.Printf("Every connected gateway now refuses the old secret.\n")
 	}

@@ -74,6 +74,7 @@ func (c *command) createKey(cmd *cobra.Command, o keyOptions) error {
 	if err != nil {
 		return err
 	}
+	warnings := made.Warnings
 	lacksGateways := made.Effect != nil && len(made.Effect.Points) == 0
 	if lacksGateways {
 		limit = 0
@@ -84,12 +85,15 @@ func (c *command) createKey(cmd *cobra.Command, o keyOptions) error {
 	}
 	c.Printf("Created API key %s for %s.\n%s\nCopy the secret now. It is not shown again.\n", made.ID, holder(&made), made.Secret)
 	c.warnOfUnknownUses(o.key.UseCases)
+	for _, warning := range warnings {
+		c.PrintWarning("%s", warning.Detail)
+	}
 	if lacksGateways {
 		c.Printf("The key will work once a gateway connects.\n")
 	} else if len(pending) > 0 {
 		c.Missing(pending, hope, limit)
 	}
-	c.PrintUndo(term.RevokeKey.On(made.ID))
+	c.PrintUndo(words.RevokeKey.On(made.ID))
 	return err
 }
 
@@ -132,6 +136,9 @@ func (c *command) formatKeyRow(k *api.Key) []string {
 	case !k.ExpiresAt.IsZero():
 		ends = words.Until(k.ExpiresAt, c.Now())
 	}
+	if k.RevokedAt.IsZero() && k.OldSecretUntil.After(c.Now()) {
+		ends += " (old secret: " + words.Until(k.OldSecretUntil, c.Now()) + ")"
+	}
 	used := "-"
 	if !k.LastUsed.IsZero() {
 		used = words.Until(k.LastUsed, c.Now())
@@ -141,10 +148,11 @@ func (c *command) formatKeyRow(k *api.Key) []string {
 
 // revokeOptions are the flags of andon keys revoke.
 type revokeOptions struct {
-	org      string
-	reason   string
-	incident string
-	wait     string
+	org         string
+	reason      string
+	incident    string
+	wait        string
+	isOldSecret bool
 }
 
 func (c *command) keysRevokeCmd() *cobra.Command {
@@ -155,13 +163,15 @@ func (c *command) keysRevokeCmd() *cobra.Command {
 
 Name a key by its ID or by its secret, for example if you found the secret in a public place. You
 can also name a user or organization that has only one key, or revoke all keys of an organization
-with --org. A secret that a rotation has replaced ends alone, and its key keeps working.`,
+with --org. A secret that a rotation has replaced ends alone, and its key keeps working. If you do
+not have that secret, name the key and add --old-secret.`,
 		Example: `  andon keys revoke k-4 --reason "found on a public site"
   andon keys revoke --org initech --reason "the contract has ended"`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.revokeKeys(cmd, args, o) },
 	}
 	cmd.Flags().StringVar(&o.org, "org", "", "revoke all API keys of this organization")
 	term.MustNotBeEmpty(cmd, "org")
+	cmd.Flags().BoolVar(&o.isOldSecret, "old-secret", false, "end only the secret that a rotation with an overlap has left working")
 	cmd.Flags().StringVar(&o.reason, "reason", "", "reason for revoking the keys, recorded in the audit log")
 	cmd.Flags().StringVar(&o.incident, "incident", "", "`ID` of the incident that this contains; also works for a key that is already revoked")
 	term.AddWait(cmd, &o.wait)
@@ -174,6 +184,9 @@ func (c *command) revokeKeys(cmd *cobra.Command, args []string, o revokeOptions)
 	}
 	if len(args) > 0 && o.org != "" {
 		return term.Usagef(words.ListKeys.With("--org", o.org), "Name either some API keys, or an organization with --org.")
+	}
+	if o.isOldSecret && len(args) != 1 {
+		return term.Usagef(words.ListKeys.With(), "With --old-secret, name exactly one API key.")
 	}
 	cl, limit, err := c.Waiter(o.wait)
 	if err != nil {
@@ -188,9 +201,10 @@ func (c *command) revokeKeys(cmd *cobra.Command, args []string, o revokeOptions)
 	var revoked []api.Key
 	for i, id := range args { // revoke all keys before waiting for any
 		var key api.Key
-		key, err = term.Do(cmd.Context(), cl, ops.Call(ops.RevokeKey, id).With("reason", o.reason).With("incident", o.incident))
+		request := ops.Call(ops.RevokeKey, id).With("reason", o.reason).With("incident", o.incident)
+		key, err = term.Do(cmd.Context(), cl, request.WithFlag("old_secret", o.isOldSecret))
 		if err != nil {
-			err = term.Untouched(err, term.RevokeKey, args[i+1:])
+			err = term.Untouched(err, words.RevokeKey, args[i+1:])
 			break
 		}
 		revoked = append(revoked, key)

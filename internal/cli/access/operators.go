@@ -148,6 +148,9 @@ func (c *command) operatorsDeleteCmd() *cobra.Command {
 			request := ops.Call(ops.RemoveOperator, args[0]).With("reason", reason)
 			return term.Run(c.Command, cmd, request, func(op *api.NamedOperator) error {
 				c.Printf("Deleted operator %s (%s).\n", op.Name, op.ID)
+				for _, warning := range op.Warnings {
+					c.PrintWarning("%s", warning.Detail)
+				}
 				return nil
 			})
 		},

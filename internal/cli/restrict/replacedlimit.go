@@ -3,9 +3,11 @@ package restrict
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -14,6 +16,10 @@ func copyReplacedLimit(ctx context.Context, cl *term.Client, d *term.Draft) erro
 	replaced, err := term.Do(ctx, cl, ops.Call(ops.GetCorrection, d.InsteadOf))
 	if err != nil {
 		return err
+	}
+	if replaced.CurrentStatus.Ended() {
+		hint := words.Command("corrections", "list", "--kind", "rate")
+		return term.WithHint(fmt.Errorf("limit %s has ended or was already replaced, so pass the ID of the active limit to --instead-of", replaced.ID), term.Textf("%s", hint))
 	}
 	old := api.NewCorrectionFrom(replaced.Correction)
 	d.Scope = old.Scope

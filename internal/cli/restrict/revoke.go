@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // offerRevocation suggests revoking the API keys whose traffic a new correction stops.
@@ -20,5 +20,5 @@ func (c *command) offerRevocation(v *api.Correction) {
 	if len(v.RevocableKeys) > 1 {
 		format = "The API keys work again when %s ends. If they were leaked or abused, revoke them permanently: %s"
 	}
-	c.PrintHint(format, v.ID, term.RevokeKey.With(args...))
+	c.PrintHint(format, v.ID, words.RevokeKey.With(args...))
 }

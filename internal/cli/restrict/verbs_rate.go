@@ -138,7 +138,7 @@ func setLimit(p term.Params, flag, metric, text string) error {
 		amount, per, _ := strings.Cut(text, "/")
 		_, window, ok := term.ReadRate("1/" + per)
 		if !ok || per == "" {
-			return term.Usagef("--spend 50/1d", "The spend limit %q needs an amount in US dollars and a time window, such as /1d.", text)
+			return term.Usagef("--spend 50/1d", "The spend limit %q needs an amount in US dollars and a time window, such as /1d or /month.", text)
 		}
 		p["metric"], p["amount"], p["window"] = metric, strings.TrimPrefix(strings.TrimSpace(amount), "$"), window.String()
 		return nil

@@ -2,6 +2,7 @@ package status
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +40,9 @@ shows what a gateway would decide right now.
 	return cmd
 }
 
+// providerID matches what providers call a response, such as chatcmpl-… or msg_…. Other words are usually callers.
+var providerID = regexp.MustCompile(`^(chatcmpl|cmpl|resp|msg|gen)[-_]|^[\w-]{22,}$`)
+
 func (c *command) explain(cmd *cobra.Command, args []string, o *transcript.Options) error {
 	if err := o.Check(cmd); err != nil {
 		return err
@@ -53,7 +57,7 @@ func (c *command) explain(cmd *cobra.Command, args []string, o *transcript.Optio
 		return term.Usagef(words.ExplainRequest.On("r-0a1b2c3d-1"), "Specify one request ID, or describe a caller with a condition such as user=NAME.")
 	}
 	id := args[0]
-	if !strings.HasPrefix(id, "r-") {
+	if !api.IsRequestID(id) && (o.IsWanted || !providerID.MatchString(id)) {
 		hint := term.Textf("%s %s", words.ExplainRequest.With(), term.Conditions(id, "user", "org", "key"))
 		return term.Usagef(hint, "%q is not a request ID, such as r-0a1b2c3d-1. To look up a caller, say whether it is a user, organization or API key.", id)
 	}

@@ -35,6 +35,6 @@ func (p correctionPage) printUsage() {
 		p.row("Starts again", usage.ResetsAt.UTC().Format(time.RFC3339)+" ("+words.Until(usage.ResetsAt, p.now)+")")
 	}
 	if usage.Exhausted > 0 && params.Window > 0 || p.v.IsBudget() && usage.Used >= limitalert.WarningShare*usage.Limit {
-		p.textRow("To raise it", term.TextOf(limitalert.SuggestRaise(&p.v.Correction)))
+		p.textRow("To raise it", term.TextOf(limitalert.SuggestRaise(&p.v.Correction, usage.Used)))
 	}
 }

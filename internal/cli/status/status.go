@@ -27,6 +27,8 @@ type overview struct {
 	Corrections []api.Correction `json:"corrections"`
 	Trouble     string           `json:"trouble,omitempty"`
 	Cluster     api.Cluster      `json:"cluster,omitzero"`
+
+	Budgets *api.BudgetSummary `json:"budgets,omitzero"`
 }
 
 // overview reads it by the single routes.
@@ -146,6 +148,8 @@ func describeEnforcement(o *overview) []string {
 	case len(o.Corrections) > 0:
 	case slices.ContainsFunc(o.Points, func(p api.Point) bool { return p.Foreign }):
 		lines = slices.Insert(lines, 0, noneInForce(o.Points))
+	case o.Budgets != nil:
+		lines[0] = "No active corrections other than budgets. " + lines[0]
 	default:
 		lines[0] = noneInForce(o.Points) + " " + lines[0]
 	}

@@ -46,7 +46,6 @@ type status struct {
 	Rosters   jsontext.Value `json:"rosters,omitzero"`
 	Next      string         `json:"next,omitempty"` // there are more corrections
 
-	Budgets *api.BudgetSummary     `json:"budgets,omitzero"`
 	Summary *api.CorrectionSummary `json:"correction_summary,omitzero"` // set if Corrections has only the most important ones
 }
 

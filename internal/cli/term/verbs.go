@@ -27,7 +27,6 @@ var (
 	ApplyPlan         = words.NewVerb("plan.apply", "plan", "apply")
 	CheckConfig       = words.NewVerb("config.check", "config", "check")
 	CheckGateway      = words.NewVerb("gateway.check", "gateways", "check")
-	RevokeKey         = words.NewVerb("key.revoke", "keys", "revoke")
 	DiffPlan          = words.NewVerb("plan.diff", "plan", "diff")
 	ErasePersonalData = words.NewVerb("ledger.erase", "ledger", "erase")
 	ListCallerLists   = words.NewVerb("list.list", "callers", "lists")

@@ -133,7 +133,7 @@
     }
   });
 
-  // Reloading a page that shows a new secret must not send its form again, which would create another credential.
+  // Reloading a page that shows a new secret must not show it again.
   if (at("#secret")) history.replaceState(null, "", location.href);
 
   // A field with data-submit, such as a switch or a filter, submits its form when it changes.
@@ -257,7 +257,7 @@
     busy = true;
     const began = performance.now();
     try {
-      const page = await load(fixed ? "/find" : location.href, { "Andon-Again": "true" });
+      const page = await load(fixed ? "/find" : location.href, { "Andon-Again": at("input[name=_form]")?.value ?? "true" });
       read = Date.now();
       took = performance.now() - began;
       hear();

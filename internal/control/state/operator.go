@@ -33,7 +33,7 @@ func (op *Operator) May(action string) error {
 	if op != nil {
 		who = "Your roles: " + op.Roles.String() + ". Ask an administrator if you need access."
 	}
-	p := api.NewProblem("forbidden", fmt.Sprintf("The action %s requires the role %s. %s", action, words.Either(allowed.Names()), who))
+	p := api.NewProblem("forbidden", fmt.Sprintf("This action requires the role %s. %s", words.Either(allowed.Names()), who))
 	p.Allowed = allowed.Names()
 	return p
 }

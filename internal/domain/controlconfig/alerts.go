@@ -243,7 +243,7 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		case seen[name]:
 			fail("name", strconv.Quote(api.Short(name))+" is already the name of another alert endpoint, so choose a different name")
 		case !isEndpointName(name):
-			fail("name", "an alert endpoint's name must have 1 to 64 visible ASCII characters, without / % ? #")
+			fail("name", "an alert endpoint's name must have 1 to 64 visible ASCII characters, without spaces and without / % ? #")
 		}
 		seen[name] = true
 	}

@@ -129,6 +129,7 @@ var (
 	RetryModel      = NewVerb("model.retry", "models", "retry")
 	ListKeys        = NewVerb("key.list", "keys", "list")
 	RotateKey       = NewVerb("key.rotate", "keys", "rotate")
+	RevokeKey       = NewVerb("key.revoke", "keys", "revoke")
 	ListJobs        = NewVerb("job.list", "callers", "jobs")
 	ListGateways    = NewVerb("gateway.list", "gateways")
 	ListOperators   = NewVerb("operator.list", "operators")

@@ -188,6 +188,7 @@ func (c *Service) getKey(cl *core.Call) (api.Key, error) {
 // createKey creates a caller's key. Only this response contains the secret.
 func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 	secret, hash := operators.Secret(KeyPrefix)
+	warnings := warnOfSimilarOrg(c.KeyIndex(), spec.Org)
 	var id string
 	_, err := c.ExecuteInQueue(cl.R.Context(), &c.creations, cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		k, err := newKeyKey(spec, c.StartSpanAt(now))
@@ -207,8 +208,19 @@ func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 	}
 	v := c.showKey(id)
 	v.Secret = secret
+	v.Warnings = warnings
 	cl.SetLocation(ops.GetKey.Spec, id)
 	return v, nil
+}
+
+// warnOfSimilarOrg warns if a new organization differs from a known one only in case.
+func warnOfSimilarOrg(keys *state.KeyIndex, org string) []api.Warning {
+	similar := keys.FindSpelling(state.KeyOrg, org)
+	if similar == "" || keys.Has(state.KeyOrg, org) {
+		return nil
+	}
+	detail := fmt.Sprintf("%q is a new organization, so corrections for %q do not apply to this key. If you meant %[2]q, revoke the key and create another.", org, similar)
+	return []api.Warning{{Code: "similar_org", Field: "org", Detail: detail}}
 }
 
 func (c *Service) listKeys(cl *core.Call) (api.KeyList, error) {
@@ -260,6 +272,9 @@ func (c *Service) revokeKey(cl *core.Call) (api.Key, error) {
 	_, err = c.ExecuteInQueue(cl.R.Context(), &c.revocations, cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		if hash, isOld := findOldSecret(s, id, cl.PastedHashes); isOld {
 			return draftEndOfSecret(s.Keys[id], hash, reason, now), nil
+		}
+		if cl.Query().Get("old_secret") == "true" {
+			return draftEndOfOverlap(s, id, reason, now)
 		}
 		return DraftRevocation(s, cl.Op, id, reason, cl.Query().Get("incident"))
 	})

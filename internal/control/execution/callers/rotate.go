@@ -88,3 +88,20 @@ func draftEndOfSecret(key *state.KeyRecord, hash, reason string, now time.Time) 
 	secrets := order.Secrets{Hash: key.Hash, Rotation: beginRotation(key, now)}
 	return []core.Draft{{Kind: entry.TypeSecretRotated, Body: entry.KeyRotatedBody{ID: key.ID, Secrets: secrets, Reason: reason, KeepsSecret: true}}}
 }
+
+// draftEndOfOverlap returns the entry that ends a key's previous secret, unless that has ended already.
+func draftEndOfOverlap(s *state.State, id, reason string, now time.Time) ([]core.Draft, error) {
+	if err := checkIssued(s, id); err != nil {
+		return nil, err
+	}
+	key := s.Keys[id]
+	if key.Rotation == nil {
+		problem := api.NewProblem("not_in_force", "API key "+id+" has no old secret, because it was never rotated.")
+		core.Suggest(problem, words.RotateKey.On(id))
+		return nil, problem
+	}
+	if key.Rotation.Previous == "" || !key.RevokedAt.IsZero() {
+		return nil, nil
+	}
+	return draftEndOfSecret(key, key.Rotation.Previous, reason, now), nil
+}

@@ -190,14 +190,15 @@ func (c *Service) listLimits(cl *core.Call) (api.LimitList, error) {
 	list := api.LimitList{Limits: []api.ActiveLimit{}}
 	for _, g := range gauges {
 		hasOneCaller := isShared(&g.Params) || g.Params.Per == "org" && len(g.Scope.Orgs) == 1 || g.Params.Per == "key" && len(g.Scope.Keys) == 1
+		usage := g.describe(maySeeCallers(cl.Op), c.EarliestNow())
 		list.Limits = append(list.Limits, api.ActiveLimit{
 			ID:          g.ID,
 			Title:       g.Title(),
 			Params:      g.Params,
 			IsShadow:    api.IsShadow(&g.Correction),
 			IsPerCaller: !hasOneCaller,
-			Usage:       *g.describe(maySeeCallers(cl.Op), c.EarliestNow()),
-			Raise:       limitalert.SuggestRaise(&g.Correction),
+			Usage:       *usage,
+			Raise:       limitalert.SuggestRaise(&g.Correction, usage.Used),
 		})
 	}
 	return list, nil

@@ -26,6 +26,7 @@ type Containment struct {
 	Agent          *api.CaseAgent // the session that Next stops, if any
 	IsAboutReports bool           // Next rolls back a change that the requests of victims share.
 	IsAboutSurge   bool           // Its subject is an API key whose usage has surged.
+	OldSecretOf    string         // that key, if its old secret still works after a rotation
 	HasVictims     bool           // Its reports are about requests whose callers are victims.
 	IsAboutPrompt  bool           // Next reveals who has sent a prompt.
 }
@@ -119,10 +120,14 @@ func suggestForPrompt(s *state.State, op *state.Operator, k *incident.Case, show
 	case shown.Next != nil && (shown.IsAboutPrompt || shown.IsAboutReports || shown.IsAboutSurge):
 		reason := incident.SuggestedReason(words.Shorten(s.Book().Headline(k), maxSuggestedReason), k.Marking.Label(), k.Marking != nil && k.Marking.Need != nil)
 		return stepFor(s, op, incident.NextStep{Step: shown.Next.Step("", reason), Permission: shown.Next.FindPermission()})
+	case shown.OldSecretOf != "":
+		says := "whoever has the old secret can still evade the block, so revoke it as soon as the application has the new one"
+		action := words.RevokeKey.On(shown.OldSecretOf).Switch("old-secret")
+		return stepFor(s, op, incident.NextStep{Says: says, Action: action, Permission: ops.RevokeKey.Spec.Permission.Name})
 	case shown.IsAboutSurge && shown.IsPending:
 		return &api.Step{Says: "look at the case, while Andon finds out what is new about the key's requests", Action: words.ShowCase.On(k.ID)}
 	case shown.IsAboutSurge:
-		says := "the key has a new secret or was revoked, so close the case when the application uses a valid one"
+		says := "the key's old secret no longer works, so close the case. If you have blocked some of its requests, lift that block too"
 		return stepFor(s, op, incident.NextStep{Says: says, Action: words.CloseCase.On(k.ID).Operand("result", "true_positive"), Permission: ops.CloseCase.Spec.Permission.Name})
 	case shown.IsPending && !shown.HasVictims:
 		return &api.Step{Says: "look at the case, while Andon finds the senders of its prompt", Action: words.ShowCase.On(k.ID)}

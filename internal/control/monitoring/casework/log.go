@@ -42,7 +42,7 @@ func (c *Service) logRoutes() []core.Route {
 // wants reports whether an entry is selected.
 func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
 	isWanted := func(actor string) bool {
-		return actor == q.actor || strings.EqualFold(state.AccountName(s, actor), q.actor)
+		return actor == q.actor || strings.EqualFold(state.AccountName(s, actor), q.actor) || strings.EqualFold(s.NameOf(actor), q.actor)
 	}
 	switch {
 	case q.actor != "" && !isWanted(e.Actor) && !isWanted(s.Requester(*e)):
@@ -55,7 +55,7 @@ func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
 
 // finds reports whether an entry, as its reader sees it, contains all words.
 func (q *logQuery) finds(v *api.LogEntry) bool {
-	text := strings.ToLower(v.Text + "\n" + v.Name + "\n" + v.Type)
+	text := strings.ToLower(v.Text + "\n" + v.Name + "\n" + api.NameInSentences(v.Actor, v.Name) + "\n" + v.Type)
 	return !slices.ContainsFunc(q.words, func(w string) bool { return !strings.Contains(text, w) })
 }
 

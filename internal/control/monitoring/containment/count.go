@@ -39,7 +39,7 @@ func (job *countJob) reportUncounted() *casework.Containment {
 	}
 	report.Matching = &api.MatchingRequests{Since: job.findRecent(), Incomplete: "it is still counting them"}
 	report.IsPending = slices.ContainsFunc(job.parts, func(p *part) bool { return p.IsPrompt() || p.Surge != nil }) && job.liftedAt.IsZero()
-	report.IsAboutSurge = job.hasSurge()
+	job.describeSurge(report)
 	if !report.IsPending {
 		job.recommend(report, func(p *part) []candidate { return job.listOwnCandidate(p, 0) })
 	}
@@ -81,7 +81,7 @@ func (job *countJob) countRequests(ctx context.Context) (*casework.Containment, 
 		}
 	}
 	report := job.summarizeCounts(q.Recent)
-	report.IsAboutSurge = job.hasSurge()
+	job.describeSurge(report)
 	job.recommend(report, func(p *part) []candidate {
 		if p.Surge != nil {
 			return job.listSurgeCandidate(p, sum.Others)

@@ -63,7 +63,8 @@ type part struct {
 	asked  order.RequestSubject
 	counts order.SubjectCounts
 
-	novelty advice.Novelty // of a surge
+	novelty     advice.Novelty // of a surge
+	oldSecretOf string         // the key of a surge, if it was rotated and its old secret still works
 
 	canRotate   bool // It is the surge of an API key that Andon has issued.
 	canRollBack bool
@@ -210,7 +211,11 @@ func (job *countJob) addPart(s *state.State, subject subjects.Subject) {
 		p.asked.Callers = &correction.Scope{Users: p.Callers.Users, Orgs: p.Callers.Orgs, Keys: p.Callers.Keys}
 		if key := s.Keys[cmp.Or(subject.Callers.Keys...)]; subject.Surge != nil && key != nil {
 			p.canRotate = true
-			p.isUndone = p.isUndone || key.Rotation != nil && key.Rotation.At.After(subject.Surge.Since)
+			wasRotated := key.Rotation != nil && key.Rotation.At.After(subject.Surge.Since)
+			p.isUndone = p.isUndone || wasRotated
+			if wasRotated && key.RevokedAt.IsZero() && key.Rotation.PreviousUntil.After(job.EarliestNow()) {
+				p.oldSecretOf = key.ID
+			}
 		}
 	}
 	job.parts = append(job.parts, p)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/advice"
 	"andon/order"
@@ -13,9 +14,12 @@ import (
 
 // This file contains the surge of an API key's usage, which may be that of a thief.
 
-// hasSurge reports whether one of the subjects is the surge of an API key that can be rotated.
-func (job *countJob) hasSurge() bool {
-	return slices.ContainsFunc(job.parts, func(p *part) bool { return p.canRotate })
+// describeSurge adds to a report whether one of the subjects is the surge of an API key that can be rotated.
+func (job *countJob) describeSurge(report *casework.Containment) {
+	for _, p := range job.parts {
+		report.IsAboutSurge = report.IsAboutSurge || p.canRotate
+		report.OldSecretOf = cmp.Or(report.OldSecretOf, p.oldSecretOf)
+	}
 }
 
 // findNovelties narrows the subject of each surge to the requests that are new, if a scope can tell them apart.

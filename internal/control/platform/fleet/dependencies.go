@@ -50,6 +50,8 @@ type Dependencies struct {
 	CountServed func(ctx context.Context, since time.Time) map[string]map[string]int64
 	// FindHolds returns the holds of a request. It is called without locks.
 	FindHolds func(requestID string) []api.HoldStatus
+	// FindRequestID returns the ID of the newest request whose response has a provider's ID, or "". It is called without locks.
+	FindRequestID func(ctx context.Context, providerID string) (string, error)
 	// FindStored returns the record that ClickHouse has of a request, or nil. It is called without locks.
 	FindStored func(ctx context.Context, requestID string) (*order.RecordedRequest, error)
 }

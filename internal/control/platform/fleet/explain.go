@@ -133,7 +133,12 @@ func explainNotRemembered(id, owner string, answers registry.Answers[order.Decis
 }
 
 func (c *Service) explainRequest(cl *core.Call) (api.Request, error) {
-	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
+	id := cl.R.PathValue("id")
+	if !api.IsRequestID(id) && api.CheckLine("id", id, 200) == nil {
+		found, _ := c.above.FindRequestID(cl.R.Context(), id) // Explain says why records are missing.
+		id = cmp.Or(found, id)
+	}
+	v, err := c.Explain(cl.R.Context(), id)
 	v.Holds = c.above.FindHolds(v.RequestID)
 	if err != nil && len(v.Holds) == 0 { // A request that is still held has no decision yet.
 		return api.Request{}, err

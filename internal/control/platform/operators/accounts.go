@@ -234,6 +234,7 @@ func (c *Service) removeOperator(cl *core.Call) (api.NamedOperator, error) {
 		return api.NamedOperator{}, err
 	}
 	id := c.IDOf(cl.R.PathValue("id"))
+	var warnings []api.Warning
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		op := s.Operators[id]
 		if op == nil {
@@ -242,6 +243,7 @@ func (c *Service) removeOperator(cl *core.Call) (api.NamedOperator, error) {
 		if !op.Active() {
 			return nil, nil // already removed
 		}
+		warnings = warnOfVacantRoles(s, op)
 		if err := AdministratorRemains(s, op); err != nil {
 			return nil, err
 		}
@@ -250,7 +252,24 @@ func (c *Service) removeOperator(cl *core.Call) (api.NamedOperator, error) {
 	if err != nil {
 		return api.NamedOperator{}, err
 	}
-	return c.readOperator(id), nil
+	removed := c.readOperator(id)
+	removed.Warnings = warnings
+	return removed, nil
+}
+
+// warnOfVacantRoles warns of the roles that approval rules usually name, and that nobody has once op is gone.
+func warnOfVacantRoles(s *state.State, op *state.Operator) []api.Warning {
+	vacant := op.Roles & authority.SetOf(authority.Commander, authority.Approver)
+	for _, other := range s.Operators {
+		if other.Active() && other.ID != op.ID {
+			vacant &^= other.Roles
+		}
+	}
+	if vacant == 0 {
+		return nil
+	}
+	detail := "No operator has the role " + words.Either(vacant.Names()) + " anymore. If your plan has approval rules, check that somebody can still approve."
+	return []api.Warning{{Code: "vacant_role", Detail: detail}}
 }
 
 // AdministratorRemains returns an error if op is the last administrator with a local

@@ -35,3 +35,12 @@ func (c *Service) FindByIDs(ctx context.Context, ids []string, isThorough bool) 
 	}
 	return found, len(gaps) > 0, err
 }
+
+// FindRequestID returns the ID of the newest request whose response has a provider's ID, or "".
+func (c *Service) FindRequestID(ctx context.Context, providerID string) (string, error) {
+	found, _, err := c.FindByIDs(ctx, []string{providerID}, true)
+	if err != nil || len(found[providerID]) == 0 {
+		return "", err
+	}
+	return found[providerID][0].ID, nil
+}

@@ -168,6 +168,9 @@ func (c *Service) createJoinToken(cl *core.Call) (api.JoinToken, error) {
 
 func (c *Service) listJoinTokens(cl *core.Call) (api.JoinTokenList, error) {
 	list := api.JoinTokenList{Tokens: []api.JoinToken{}}
+	if _, err := c.joining(); err != nil {
+		list.Unavailable = err.Error()
+	}
 	c.View(func(s *state.State) {
 		latest := s.Join.TokenList
 		for _, t := range latest[max(0, len(latest)-maxJoinTokens):] {

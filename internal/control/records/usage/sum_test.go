@@ -60,7 +60,7 @@ func TestTidy_TurnsHoursIntoDaysAndThenDeletesThem(t *testing.T) {
 
 		tidyAfter(2 * day)
 		f.expect(secondHour, "org-0000 1/1")
-		tidyAfter(87 * day)
+		tidyAfter(keptFor - 3*day)
 		if result := f.expect(secondHour, "org-0000 2/2"); !result.From.Equal(midnight) {
 			f.t.Errorf("The answer claims to start at %s.", result.From)
 		}

@@ -61,7 +61,7 @@ type stageSample struct {
 
 // forecastStages estimates the traffic of each stage of a restoration. The gateways replay their recorded requests
 // against each correction, first with no stage open and then with one more at a time. It returns nil if their
-// records are incomplete. orgs are the affected organizations, the least active first. The caller holds no lock.
+// records are incomplete. orgs are those that can get a stage of their own. The caller holds no lock.
 func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps []stage.Stage) (all []forecast, orgs []string) {
 	var variants []correction.Correction
 	for _, cor := range c.correct.WithoutStages(r.Corrections) {
@@ -109,7 +109,25 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 		}
 		all = append(all, forecastStage(steps, i, samples[i]))
 	}
-	return all, slices.SortedFunc(maps.Keys(byOrg), func(a, b string) int { return cmp.Or(cmp.Compare(byOrg[a], byOrg[b]), cmp.Compare(a, b)) })
+	if len(steps) == 0 {
+		return all, nil
+	}
+	needed := float64(steps[0].Needs()) * samples[0].period.Seconds() / time.Duration(steps[0].Soak).Seconds()
+	return all, sortOrgsForStages(byOrg, needed)
+}
+
+// sortOrgsForStages returns the organizations that have the requests needed to pass a stage, the least active first.
+// The others belong in the last stage. They are named only as far as it takes to have two stages.
+func sortOrgsForStages(requests map[string]int64, needed float64) []string {
+	sorted := slices.SortedFunc(maps.Keys(requests), func(a, b string) int { return cmp.Or(cmp.Compare(requests[a], requests[b]), cmp.Compare(a, b)) })
+	quiet := slices.IndexFunc(sorted, func(org string) bool { return float64(requests[org]) >= needed })
+	switch {
+	case quiet <= 0:
+		return sorted
+	case quiet == len(sorted)-1:
+		return []string{sorted[quiet], sorted[quiet-1]}
+	}
+	return sorted[quiet:]
 }
 
 // repeatsUsers reports whether two stages return the same users by name, and nobody else.

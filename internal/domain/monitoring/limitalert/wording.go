@@ -24,10 +24,15 @@ func ConvertAmount(p *correction.Params, used int64) float64 {
 	return float64(used)
 }
 
-// SuggestRaise returns the command that doubles a limit. It names no caller, so every destination may get it.
-func SuggestRaise(c *correction.Correction) *words.Action {
+// SuggestRaise returns the command that doubles a limit, as often as it takes to leave room above what is used. That is
+// in the unit of ConvertAmount. The command names no caller, so every destination may get it.
+func SuggestRaise(c *correction.Correction, used float64) *words.Action {
 	p := &c.Params
-	doubled := strconv.FormatFloat(ConvertAmount(p, 2*p.Maximum()), 'f', -1, 64)
+	raised := ConvertAmount(p, 2*p.Maximum())
+	for raised > 0 && used >= WarningShare*raised {
+		raised *= 2
+	}
+	doubled := strconv.FormatFloat(raised, 'f', -1, 64)
 	return words.ApplyCorrection.New().Operand("command", "limit").
 		Flag(strings.ReplaceAll(p.Metric, "_", "-"), doubled+"/"+p.Window.String()).
 		Flag("instead-of", c.ID).
@@ -57,8 +62,10 @@ func (m *Message) Summarize(c *correction.Correction, title string, now time.Tim
 	case len(near) > 1:
 		sentences = append(sentences, countCallers(len(near))+" used 80% or more of "+limit+".")
 	}
-	sentences = append(sentences, "To see who it is, run: "+words.Command("corrections", "show", c.ID))
-	return strings.Join(sentences, " ") + "\nTo raise the limit, run: " + SuggestRaise(c).Command()
+	sentences = append(sentences, "For details, run: "+words.Command("corrections", "show", c.ID))
+	fullest := slices.MaxFunc(callers, func(a, b Caller) int { return cmp.Compare(a.Used, b.Used) })
+	raise := SuggestRaise(c, ConvertAmount(&c.Params, fullest.Used))
+	return strings.Join(sentences, " ") + "\nTo raise the limit, run: " + raise.Command()
 }
 
 func countCallers(n int) string {

@@ -37,6 +37,7 @@ const ViewLabel = "View the case"
 var actionLabels = map[words.Verb]string{
 	words.Rollback:        "Roll back",
 	words.RotateKey:       "Rotate the key",
+	words.RevokeKey:       "Revoke the old secret",
 	words.CloseCase:       "Close the case",
 	words.DisableActuator: "Close the route",
 	words.FindRelated:     "Find related callers",
@@ -87,6 +88,8 @@ func labelBlock(action *words.Action) string {
 		return "Block these users"
 	case users == 1:
 		return "Block this user"
+	case keys == 1 && (action.Has("model") || action.Has("ip") || action.Has("when")):
+		return "Block some requests of this API key"
 	case keys > 1:
 		return "Block these API keys"
 	case keys == 1:

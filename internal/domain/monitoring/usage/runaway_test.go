@@ -2,9 +2,6 @@ package usage
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"

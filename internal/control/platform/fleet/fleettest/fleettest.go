@@ -35,6 +35,7 @@ func NewDependencies(probes fleet.Probes, takeSnapshot func(effect.Catalog, *sta
 		CountDisplaced:      func(string) int { return 0 },
 		CountServed:         func(context.Context, time.Time) map[string]map[string]int64 { return nil },
 		FindHolds:           func(string) []api.HoldStatus { return nil },
+		FindRequestID:       func(context.Context, string) (string, error) { return "", nil },
 		FindStored:          func(context.Context, string) (*order.RecordedRequest, error) { return nil, nil },
 	}
 }

@@ -68,6 +68,8 @@ func Post(ctx context.Context, client *http.Client, address string, v any, signe
 	return post(ctx, client, address, v, signed, nil, nil)
 }
 
+var errNoResponse = errors.New("the endpoint did not respond in time; check its address, and that no firewall is in between")
+
 // post is Post with further texts that a Reply must not repeat. findRefusal, unless it is nil, returns the refusal in
 // the body of a 2xx response, or nil.
 func post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden []string,
@@ -90,6 +92,9 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 		return 0, Unusable("%v", refused)
 	}
 	if u, ok := errors.AsType[*url.Error](err); ok {
+		if u.Timeout() {
+			return 0, errNoResponse
+		}
 		err = u.Err // without the address, which may contain a secret
 	}
 	if err != nil {

@@ -38,8 +38,8 @@ func TestAPatchKeepsWhatCallersGot(t *testing.T) {
 // to be done by hand has to change, unless the member is listed here.
 func TestAPatchDropsNoMemberSilently(t *testing.T) {
 	leftOut := []string{
-		"Returned",             // the control plane sets it
-		"StartsAt", "ReviewBy", // of this one incident
+		"Returned",                                               // the control plane sets it
+		"StartsAt", "ReviewBy", "NoReminder", "HasDefaultReview", // of this one incident
 		"Mode",     // an exercise uses shadow mode in place of the real thing
 		"Scope.Or", // only in an exception
 	}
