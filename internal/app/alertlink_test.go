@@ -3,6 +3,7 @@
 package app
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -153,7 +154,8 @@ func TestAlertLink_StopsOneAgentOnAPhone(t *testing.T) {
 		t.Errorf("the page offers to cut off all of acme: %s", page)
 	}
 
-	// The same form changes nothing, whether the stop is active or has been lifted.
+	// The same form from another tab changes nothing, whether the stop is active or has been lifted.
+	form += "&_form=" + rand.Text()
 	resubmit := `fetch("/triage/t-1/confirm", {method: "POST", body: new URLSearchParams(` + quoted(form) + `)}).then((response) => response.text())`
 	if page := evaluate[string](phone, resubmit); !strings.Contains(page, "already been taken") {
 		t.Errorf("a second tap leads to: %s", page)

@@ -125,7 +125,6 @@ func (m *maker) make(limit int) (*api.Overview, error) {
 		{"probes", m.probes},
 		{"actuators", m.actuators},
 		{"usage sources", m.usageSources},
-		{"limits", m.limits},
 		{"restorations", m.restorations},
 		{"held calls", m.holds},
 		{"what was recovered", m.recovered},
@@ -144,6 +143,7 @@ func (m *maker) make(limit int) (*api.Overview, error) {
 		{"notices", m.notices},
 		{"triage cases", m.triage},
 		{"models", m.models}, // after the cases, which stand for most outages
+		{"limits", m.limits}, // after the cases, because a limit that refuses may be doing its job
 		{"changes", m.listChanges},
 		{"concerns", m.concerns},
 		{"legal orders and appeals", m.outside},

@@ -164,7 +164,7 @@ var (
 		Event: alertevent.Overdue,
 	})
 	Limit = declare(Kind{
-		Name: "limit", Rank: RankDegraded, Noun: "exhausted limit", Icon: "alert",
+		Name: "limit", Rank: RankOther, Noun: "exhausted limit", Icon: "alert",
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link,
 	})
 	SharedLimit = declare(Kind{
