@@ -313,19 +313,19 @@ func TestRefusals_AUsedUpLimitGetsOneMessageForEachWindow(t *testing.T) {
 			awaitReports()
 		}
 		useUp("small")
-		w.expectMessagesWith(w.Chat, "has used up", 0)
+		w.expectMessagesWith(w.Chat, "used up", 0)
 		useUp("priced")
 		w.RestartControl()
 		time.Sleep(30 * time.Second)
 		w.begin(10, chat("priced", `,"max_tokens":2`))()
 		awaitReports()
-		w.expectMessagesWith(w.Chat, "has used up limit c-1", 1)
+		w.expectMessagesWith(w.Chat, "used up limit c-1", 1)
 		if testing.Short() {
 			return
 		}
 		time.Sleep(62 * time.Minute)
 		useUp("priced")
-		w.expectMessagesWith(w.Chat, "has used up limit c-1", 2)
+		w.expectMessagesWith(w.Chat, "used up limit c-1", 2)
 		w.expectNoCase()
 		w.expectPagerEvents()
 	})
