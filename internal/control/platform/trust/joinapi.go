@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -168,8 +169,9 @@ func (c *Service) createJoinToken(cl *core.Call) (api.JoinToken, error) {
 
 func (c *Service) listJoinTokens(cl *core.Call) (api.JoinTokenList, error) {
 	list := api.JoinTokenList{Tokens: []api.JoinToken{}}
-	if _, err := c.joining(); err != nil {
-		list.Unavailable = err.Error()
+	_, err := c.joining()
+	if problem, ok := errors.AsType[*api.Problem](err); ok {
+		list.Unavailable = problem.Detail
 	}
 	c.View(func(s *state.State) {
 		latest := s.Join.TokenList
