@@ -265,7 +265,7 @@ func TestServeGen_FirstThreeDays(t *testing.T) {
 			}
 			rate := 100 * float64(cases) / float64(keys)
 			t.Logf("Installations of %d keys, prices %t: %d of %d keys have a case, or %.1f in 100.", size, hasPrices, cases, keys, rate)
-			if rate > 3 { // The aim is 2, which small installations without prices miss; see docs/reference/accuracy.md.
+			if rate > 2 {
 				t.Error("There are too many cases.")
 			}
 		}
